@@ -8,6 +8,7 @@ import type {
   CodePath,
   Consequences,
   IllegalHistory,
+  SearchExtent,
   ViolatingPath,
 } from '../../results/replay/consequences.ts';
 import { failingCall, type ReplayFailure } from '../../results/replay/failure.ts';
@@ -94,17 +95,20 @@ export function historyLines(history: IllegalHistory): string[] {
 }
 
 /** What was looked for in vain, and how far. */
-function extentLines(consequences: Consequences): string[] {
-  const { end, reason = '', states, depth, unviolated, hasHistories } = consequences;
-  const stop = printable(`the search stopped: ${reason}`);
-  const missing = [
-    ...(unviolated.length > 0 ? [`violation of ${listOf(unviolated, namesMax)}`] : []),
-    ...(hasHistories && !consequences.history ? ['history that is not linearizable'] : []),
-  ];
-  if (missing.length === 0 || states === 0) return end === 'stopped' ? [stop] : [];
-  const extent =
-    end === 'exhausted'
-      ? `in the ${counted(states, 'state')} that the code reaches within the cfg's bounds`
-      : `in ${counted(states, 'state')}, which include all paths of up to ${counted(depth + 1, 'step')}`;
-  return [`found no ${missing.join(', and no ')}, ${extent}`, ...(end === 'stopped' ? [stop] : [])];
+function extentLines({ propertySearch, historySearch, stopped }: Consequences): string[] {
+  const lines: string[] = [];
+  if (propertySearch !== undefined && propertySearch.unviolated.length > 0) {
+    const names = listOf(propertySearch.unviolated, namesMax);
+    lines.push(`found no violation of ${names}, ${extentText(propertySearch)}`);
+  }
+  if (historySearch !== undefined && historySearch.end !== 'found')
+    lines.push(`found no history that is not linearizable, ${extentText(historySearch)}`);
+  if (stopped !== undefined) lines.push(printable(`the search stopped: ${stopped}`));
+  return lines;
+}
+
+function extentText({ end, states, depth }: SearchExtent): string {
+  if (end === 'exhausted')
+    return `in the ${counted(states, 'state')} that the code reaches within the cfg's bounds`;
+  return `in ${counted(states, 'state')}, which cover all paths up to step ${depth + 1}`;
 }

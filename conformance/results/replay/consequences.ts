@@ -7,6 +7,7 @@ export type ReportedConsequences = Infer<typeof consequencesSchema>;
 export type ViolatingPath = ReportedConsequences['violations'][number];
 export type IllegalHistory = NonNullable<ReportedConsequences['history']>;
 export type CodePath = Omit<ViolatingPath, 'properties'>;
+export type SearchExtent = NonNullable<ReportedConsequences['historySearch']>;
 export type Skip = ReportedConsequences['skipped'][number];
 
 export interface Consequences extends ReportedConsequences {

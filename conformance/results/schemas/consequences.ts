@@ -36,21 +36,31 @@ const codePath = z.object({
   divergesAt: count.nullable().optional(),
 });
 
-export const consequencesSchema = z.object({
-  /** The number of states that were reached. A state counts once for each history that leads to it. */
+/** How far one search went. */
+const extent = z.object({
+  /** The number of states that were reached. A search of histories counts one for each history. */
   states: count,
-  /** Every path of at most this many steps was tried, within the cfg's constraints. */
+  /** Every path of at most this many steps after the initial state was tried, within the cfg's constraints. */
   depth: count,
   /**
    * Why the search ended: nothing was left to look for (`found`), no state was left (`exhausted`), it
-   * used up its budget of states (`budget`), or it was cut short for the given `reason` (`stopped`).
+   * used up its `budget`, or it was `stopped`.
    */
   end: z.enum(['found', 'exhausted', 'budget', 'stopped']),
-  reason: z.string().optional(),
-  /** The invariants and action properties that were evaluated to the end, and found no violation. */
-  unviolated: z.array(z.string()),
-  /** Whether the binding has `history`, so that histories were judged. */
-  hasHistories: z.boolean(),
+});
+
+export const consequencesSchema = z.object({
+  /** Absent if no invariant or action property could be evaluated. */
+  propertySearch: extent
+    .extend({
+      /** The properties that were evaluated to the end, and were not violated. */
+      unviolated: z.array(z.string()),
+    })
+    .optional(),
+  /** Absent if the binding has no `history`. */
+  historySearch: extent.optional(),
+  /** Why a search was cut short, or did not run. */
+  stopped: z.string().optional(),
   /** The formulas that were not evaluated everywhere, and the actions that were not always taken. */
   skipped: z.array(z.object({ names: z.array(z.string()), reason: z.string() })),
   /**

@@ -37,7 +37,7 @@ const settingsOf = memoize((constants: Values): Settings => ({
   slowClocks: sortedNames(constants['Slow']),
 }));
 
-export function initialWorld(constants: Values): World {
+function initialWorld(constants: Values): World {
   const settings = settingsOf(constants);
   return { settings, group: init(settings.model), played: 0 };
 }
@@ -68,7 +68,7 @@ function isQuiet({ msgs }: Group): boolean {
   return msgs.every(({ type }) => type === 'renew' || type === 'commit');
 }
 
-export function event(world: World): World[] {
+function event(world: World): World[] {
   const { settings, group, played } = world;
   const next = settings.script[played];
   if (next === undefined) return [];
@@ -77,7 +77,7 @@ export function event(world: World): World[] {
   return step({ ...world, played: played + 1 }, action, argumentsOf(next, settings));
 }
 
-export function react(
+function react(
   world: World,
   { action, r }: { readonly action: GroupAction; readonly r: string },
 ): World[] {
@@ -86,7 +86,7 @@ export function react(
   return step(world, action, alternatives);
 }
 
-export function readBack(world: World): World[] {
+function readBack(world: World): World[] {
   if (callOf(world.group, 'write').status !== 'ok') return [];
   return step(world, 'Invoke', [{ c: 'readBack' }]);
 }

@@ -12,16 +12,15 @@ import type { ShardJob } from '../shards/shard.ts';
 import type { ShardResult } from '../shards/shardResult.ts';
 import { failureCountsOf } from '../strategyResult.ts';
 import { errorOf } from '../thrownError.ts';
+import type { SearchControls } from './codeSearch.ts';
 
 const divergences: readonly FailureKind[] = ['forbidden', 'missing', 'init'];
 /** After one of these, a path that the search finds might not be repeatable. */
 const brokenContracts: readonly FailureKind[] = ['mutated', 'unstable', 'view'];
 
-interface SearchOptions {
-  readonly signal: AbortSignal;
+interface SearchOptions extends SearchControls {
   /** Receives the result to keep if the thread is lost during the search. */
   readonly onInterim?: ((result: ShardResult) => void) | undefined;
-  readonly onStates?: ((count: number) => void) | undefined;
 }
 
 /** Adds the consequences to the result of a shard, if its pure code has diverged. */
@@ -29,27 +28,25 @@ export async function withConsequences(
   result: ShardResult,
   job: ShardJob,
   binding: CodeBinding,
-  { signal, onInterim, onStates }: SearchOptions,
+  { onInterim, ...controls }: SearchOptions,
 ): Promise<ShardResult> {
   const { consequences: isWanted = true, firstFailureOnly: isMutant = false } = job.settings;
   const kinds = result.strategies.flatMap(failureCountsOf).map(({ kind }) => kind);
   const hasDiverged =
     kinds.some((kind) => divergences.includes(kind)) &&
     !kinds.some((kind) => brokenContracts.includes(kind));
-  if (!isWanted || isMutant || !hasDiverged || isRunning(binding) || signal.aborted) return result;
+  if (!isWanted || isMutant || !hasDiverged || isRunning(binding)) return result;
+  if (controls.signal.aborted) return result;
   onInterim?.({ ...result, consequences: abandoned('the code blocked or ended its thread') });
   try {
     const { searchConsequences } = await import('./searchConsequences.ts');
-    return { ...result, consequences: await searchConsequences(job, binding, signal, onStates) };
+    return { ...result, consequences: await searchConsequences(job, binding, controls) };
   } catch (error) {
     return { ...result, consequences: abandoned(errorOf(error).message) };
   }
 }
 
-function abandoned(reason: string): Consequences {
-  const nothing = { states: 0, depth: 0, unviolated: [], skipped: [], violations: [] };
-  return { ...nothing, hasHistories: false, end: 'stopped', reason };
-}
+const abandoned = (stopped: string): Consequences => ({ stopped, skipped: [], violations: [] });
 
 /** Gives the consequences to the first divergence that reports show. They are those of all divergences. */
 export function attachConsequences(

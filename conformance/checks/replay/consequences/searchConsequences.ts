@@ -1,32 +1,95 @@
-/** Prepares the search of the code alone for a job, whichever way that job follows its model. */
+/**
+ * Searches pure code alone for what its divergence from the model can do: first for a violated invariant
+ * or action property, and then for a history that is not linearizable. The searches are separate, because
+ * histories multiply the states, and would keep the first from getting deep.
+ */
+import { groupBy } from '../../../base/collections/groupBy.ts';
 import type { AnyBinding } from '../../../project/binding/loadBinding.ts';
-import type { Consequences } from '../../../results/replay/consequences.ts';
+import { historyOf } from '../../../project/binding/operation.ts';
+import type { Consequences, Skip } from '../../../results/replay/consequences.ts';
 import type { EdgeLabel, StateGraph } from '../../../tla/graph/graph.ts';
 import { wrap } from '../../../tla/spec/wrap.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
+import { checkRunHistory, violationView } from '../../linearize/historyView.ts';
 import { modelOptions } from '../driver.ts';
 import type { GuidedModel } from '../guided/guidedModel.ts';
+import { historyTimeUnit } from '../histories.ts';
 import { traceToGraph } from '../pure/behaviours.ts';
 import { PureReplayContext } from '../pure/pureReplayContext.ts';
 import { unpackTraces } from '../shards/packedTraces.ts';
 import type { ShardJob } from '../shards/shard.ts';
+import { describePath } from './codePath.ts';
 import { CodeSearch } from './codeSearch.ts';
+import type { Goal, SearchControls, SearchOutcome, Visit } from './codeSearch.ts';
 import { loadFormulas } from './formulas.ts';
+import { ViolatedHistory, ViolatedProperty } from './goals.ts';
+
+type SearchJob = Pick<ShardJob, 'graph' | 'traces' | 'guided' | 'facts' | 'spec'>;
+type Context = PureReplayContext<unknown>;
+
+const nothingToSeek = 'there is no invariant, action property or history that it can check';
 
 export async function searchConsequences(
-  job: ShardJob,
+  job: SearchJob,
   binding: AnyBinding,
-  signal: AbortSignal,
-  onProgress?: (states: number) => void,
+  controls: SearchControls,
 ): Promise<Consequences> {
   const graph = job.graph ?? graphWithoutStates(job);
   const context = new PureReplayContext(graph, binding, modelOptions(graph, job.facts));
   const formulas = await loadFormulas(job.spec, graph, binding.hidden ?? []);
-  return new CodeSearch(context, formulas).run(signal, onProgress);
+  const search = (goal: Goal): Promise<SearchOutcome> =>
+    new CodeSearch(context, formulas, goal).run(controls);
+  const property = new ViolatedProperty(formulas.checked);
+  const ofProperties = property.isReached ? undefined : await search(property);
+  const history = new ViolatedHistory();
+  const seeksHistory = binding.history !== undefined && ofProperties?.stopped === undefined;
+  const ofHistories = seeksHistory ? await search(history) : undefined;
+  const outcomes = [ofProperties, ofHistories].filter((each) => each !== undefined);
+  const stopped = outcomes.length === 0 ? nothingToSeek : outcomes.at(-1)!.stopped;
+  const unviolated = formulas.checked.filter((name) => property.wanted.has(name));
+  return {
+    ...(ofProperties && { propertySearch: { ...ofProperties.extent, unviolated } }),
+    ...(ofHistories && { historySearch: ofHistories.extent }),
+    ...(stopped !== undefined && { stopped }),
+    skipped: [...formulas.skipped, ...skippedActions(binding, outcomes)],
+    violations: property.found.map(({ visit, properties }) => ({
+      properties,
+      ...describePath(context, visit),
+    })),
+    ...(history.found && (await describeHistory(context, history.found))),
+  };
+}
+
+function skippedActions({ ignored = [] }: AnyBinding, outcomes: readonly SearchOutcome[]): Skip[] {
+  const errors = new Map(outcomes.flatMap(({ errorByAction }) => [...errorByAction]));
+  const byMessage = groupBy(errors, ([, message]) => message);
+  return [
+    ...(ignored.length > 0 ? [{ names: ignored, reason: 'ignored by the binding' }] : []),
+    ...Array.from(byMessage, ([message, entries]) => ({
+      names: entries.map(([action]) => action),
+      reason: `failed in some states: ${message}`,
+    })),
+  ];
+}
+
+async function describeHistory(
+  context: Context,
+  visit: Visit,
+): Promise<Pick<Consequences, 'history' | 'timeline'>> {
+  const operations = historyOf(visit.history!.events);
+  const result = checkRunHistory(operations);
+  const { reason = '', operationsInvolved = operations } = result;
+  const involved = operationsInvolved.map(({ invoke }) =>
+    operations.findIndex((each) => each.invoke === invoke),
+  );
+  return {
+    history: { ...describePath(context, visit), operations, involved, reason },
+    timeline: await violationView('what clients can see', operations, result, historyTimeUnit),
+  };
 }
 
 /** Only the variables and the calls of the model are needed. */
-function graphWithoutStates({ guided, traces }: ShardJob): StateGraph {
+function graphWithoutStates({ guided, traces }: SearchJob): StateGraph {
   const { variables, values, labels } = guided ? signatureOf(guided) : unpackTraces(traces!);
   const empty = traceToGraph({
     variables,
