@@ -1,23 +1,32 @@
 /**
  * Counts the seeded code mutants of the three protocols for which the search of the code alone finds a
- * violated property, or a history that is not linearizable. Each is searched on the model that kills it.
+ * violated property, or a history that is not linearizable.
+ *
+ * Each is searched on the model that kills it. `verify` searches every model that fails, so a mutant
+ * without a finding is then tried on the other models that have a recorded graph, smallest first.
  *
  * Usage: npm run bench -- consequences [--only REGEXP]
  */
+import { existsSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { cacheFolder } from '../conformance/base/cache/cacheFolder.ts';
 import type * as staging from '../conformance/base/userCode/stageCode.ts';
+import type * as recordings from '../conformance/checks/modelCheck/recordedGraph.ts';
 import type * as searches from '../conformance/checks/replay/consequences/searchConsequences.ts';
 import type * as guidedModels from '../conformance/checks/replay/guided/guidedModel.ts';
+import type * as replays from '../conformance/checks/replay/replay.ts';
+import type * as shards from '../conformance/checks/replay/shards/shard.ts';
 import type * as config from '../conformance/config.ts';
 import type * as bindings from '../conformance/project/binding/loadBinding.ts';
 import type * as projects from '../conformance/project/config/bindModels.ts';
-import type { Mutant } from '../conformance/project/config/project.ts';
+import type { Model, Mutant } from '../conformance/project/config/project.ts';
+import type { SpecFiles } from '../conformance/project/config/specFiles.ts';
 import type { Consequences } from '../conformance/results/replay/consequences.ts';
 import type * as seeded from '../conformance/suites/mutate/seeded.ts';
+import type * as savedGraphs from '../conformance/tla/graph/saved/savedGraph.ts';
 
 const { values: flags } = parseArgs({ options: { only: { type: 'string', default: '' } } });
 const directories = ['replication', 'membership', 'detection', 'admission'];
@@ -36,47 +45,94 @@ const { loadGuidedModel } = await load<typeof guidedModels>('checks/replay/guide
 const { searchConsequences } = await load<typeof searches>(
   'checks/replay/consequences/searchConsequences',
 );
+const { readRecording, recordingPath } = await load<typeof recordings>(
+  'checks/modelCheck/recordedGraph',
+);
+const { decodeGraph } = await load<typeof savedGraphs>('tla/graph/saved/savedGraph');
+const { replay } = await load<typeof replays>('checks/replay/replay');
+const { replaySettings } = await load<typeof shards>('checks/replay/shards/shard');
 const transpiled = cacheFolder('transpiled');
 const project = await loadProject(await loadConfig(findConfig(root), transpiled), transpiled);
 const { signal } = new AbortController();
 const settings = { timeoutMs: 600_000, memoryMb: 2048, cache: cacheFolder('results'), signal };
 
-/** The search needs only the model's calls, which a guided model has without a state graph. */
-async function search({ row, model }: Mutant): Promise<Consequences> {
-  const { name, module, cfg, binding } = model;
-  const files = { name, module, cfg, root, libraryPaths: project.libraries, bound: binding!.names };
-  const guided = await loadGuidedModel(files, settings);
+function filesOf({ name, module, cfg, binding }: Model): SpecFiles {
+  return { name, module, cfg, root, libraryPaths: project.libraries, bound: binding!.names };
+}
+
+const isOfProtocols = ({ specDirectory }: Model): boolean =>
+  directories.some((name) => specDirectory === join('specs', name));
+
+const hasFinding = (found?: Consequences): boolean =>
+  found !== undefined && (found.violations.length > 0 || found.history !== undefined);
+
+function loadMutated({ row }: Mutant, { binding }: Model): Promise<bindings.AnyBinding> {
   const { file, mutated } = patchedFile(row, root);
   const replacements = new Map([[file, mutated]]);
   const copy = { root, temporaryRoot: tmpdir(), closure: binding!.closure, replacements };
-  return withStagedCode(copy, async ({ entry }) => {
-    const code = (await loadAnyBinding(entry, transpiled)) as bindings.AnyBinding;
-    return searchConsequences({ guided, facts: guided.facts, spec: { files } }, code, { signal });
-  });
+  return withStagedCode(
+    copy,
+    async ({ entry }) => (await loadAnyBinding(entry, transpiled)) as bindings.AnyBinding,
+  );
+}
+
+/** The search needs only the model's calls, which a guided model has without a state graph. */
+async function searchKiller(mutant: Mutant): Promise<Consequences> {
+  const files = filesOf(mutant.model);
+  const guided = await loadGuidedModel(files, settings);
+  const code = await loadMutated(mutant, mutant.model);
+  return searchConsequences({ guided, facts: guided.facts, spec: { files } }, code, { signal });
+}
+
+async function searchOthers(mutant: Mutant): Promise<[Model, Consequences] | undefined> {
+  const file = resolve(root, mutant.row.file);
+  const others = project.models
+    .filter((model) => model !== mutant.model && model.row.replay && isOfProtocols(model))
+    .filter(({ binding }) => binding?.closure.files.includes(file))
+    .filter((model) => existsSync(recordingPath(filesOf(model))))
+    .sort((a, b) => (a.row.expect.distinct ?? 0) - (b.row.expect.distinct ?? 0));
+  const codeByPath = new Map<string, bindings.AnyBinding>();
+  for (const model of others) {
+    const { path } = model.binding!;
+    const binding = codeByPath.get(path) ?? (await loadMutated(mutant, model));
+    codeByPath.set(path, binding);
+    const files = filesOf(model);
+    const recording = readRecording(recordingPath(files), readFileSync(recordingPath(files)));
+    const target = { graph: decodeGraph(recording.graph), facts: recording.facts };
+    const request = { ...settings, binding, settings: replaySettings({ firstFailureOnly: true }) };
+    if ((await replay(target, request)).verdict !== 'violation') continue;
+    const found = await searchConsequences({ ...target, spec: { files } }, binding, { signal });
+    if (hasFinding(found)) return [model, found];
+  }
+  return undefined;
+}
+
+function findingsText({ violations, history }: Consequences): string {
+  const findings = [
+    ...violations.map(({ properties, path }) => `${properties.join('+')} at ${path.length + 1}`),
+    ...(history ? [`history at ${history.path.length + 1}`] : []),
+  ];
+  return findings.join(', ') || 'none';
 }
 
 const mutants = project.mutants.filter(
   ({ kind, row, model }) =>
     kind === 'code' &&
-    directories.some((name) => model.specDirectory === join('specs', name)) &&
+    isOfProtocols(model) &&
     new RegExp(flags.only).test(`${row.id} ${model.name}`),
 );
-const totals = { mutants: mutants.length, property: 0, history: 0, either: 0 };
+const totals = { mutants: mutants.length, property: 0, history: 0, either: 0, onKiller: 0 };
 for (const mutant of mutants) {
   const start = process.cpuUsage();
-  const { violations, history, propertySearch, historySearch } = await search(mutant);
+  const onKiller = await searchKiller(mutant);
   const { user, system } = process.cpuUsage(start);
-  totals.property += Number(violations.length > 0);
-  totals.history += Number(history !== undefined);
-  totals.either += Number(violations.length > 0 || history !== undefined);
-  const found = [
-    ...violations.map(({ properties, path }) => `${properties.join('+')} at ${path.length + 1}`),
-    ...(history ? [`history at ${history.path.length + 1}`] : []),
-  ];
-  const extents = [propertySearch, historySearch].flatMap((each) =>
-    each ? `${each.states} states, ${each.end}` : [],
-  );
-  const cost = `${extents.join('; ')}; ${((user + system) / 1e6).toFixed(1)} CPU s`;
-  console.log(`${mutant.row.id} on ${mutant.model.name}: ${found.join(', ') || 'none'} (${cost})`);
+  const elsewhere = hasFinding(onKiller) ? undefined : await searchOthers(mutant);
+  const [model, found] = elsewhere ?? [mutant.model, onKiller];
+  totals.property += Number(found.violations.length > 0);
+  totals.history += Number(found.history !== undefined);
+  totals.either += Number(hasFinding(found));
+  totals.onKiller += Number(hasFinding(onKiller));
+  const cost = `${((user + system) / 1e6).toFixed(1)} CPU s on its killer`;
+  console.log(`${mutant.row.id} on ${model.name}: ${findingsText(found)} (${cost})`);
 }
 console.log(totals);
