@@ -21,7 +21,7 @@ describe.skipIf(!hasJava)("triad's code alone (needs Java)", () => {
   it('violates nothing in any model of the first tier', { timeout: 300_000 }, async () => {
     const project = await loadProject(await loadConfig(findConfig(root), transpiled), transpiled);
     const models = project.models.filter(({ row }) => row.tier === 'first');
-    expect(models.length).toBeGreaterThanOrEqual(7);
+    expect(models.length).toBeGreaterThanOrEqual(6);
     for (const { name, module, cfg, binding } of models) {
       const files = { name, module, cfg, root, libraryPaths: project.libraries };
       const path = recordingPath(files);

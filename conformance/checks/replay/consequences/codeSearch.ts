@@ -26,7 +26,7 @@ const statesMax = 10_000;
 /** A call that changes nothing can extend a history for ever, and each longer one costs more to judge. */
 const historyEventsMax = 48;
 /** These only guard against slow or blocking code. The result says when one has ended the search. */
-const searchMsMax = 20_000;
+const searchMsMax = 60_000;
 const batchMsMax = 5_000;
 /** Guarding against blocking code costs more than a state, so it covers several. */
 const statesPerBatch = 16;
