@@ -10,19 +10,15 @@ import { hasJava, testJar } from '../toolkit/tlcPresent.ts';
 const repository = resolve(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
 const section = read('README.md').split('\n## Break a guard of Paxos\n')[1]!;
-const [guard, verifyCommand, quoted, exploreCommand] = [
+const [guard, replayCommand, quoted, exploreCommand] = [
   ...section.matchAll(/^```.+\n([^]*?)^```/gm),
 ].map(([, block]) => block!) as [string, string, string, string];
 
 const copy = mkdtempSync(join(tmpdir(), 'bisim-walkthrough-'));
 afterAll(() => rmSync(copy, { recursive: true, force: true }));
 
-/** Skips the build with which the npm script starts, because the copy shares `dist`. */
 function bisim(command: string, jar: string) {
-  const { scripts } = JSON.parse(read('package.json')) as { scripts: { verify: string } };
-  const args = command
-    .replace('npm run verify --', scripts.verify.split('&& node ')[1]!)
-    .replace('npx bisim', 'dist/conformance/cli.js');
+  const args = command.replace('npx bisim', 'dist/conformance/cli.js');
   return execa(process.execPath, args.trim().split(' '), {
     cwd: copy,
     env: { TLA2TOOLS_JAR: jar },
@@ -40,7 +36,7 @@ describe.skipIf(!hasJava)('the walkthrough (needs Java)', { timeout: 300_000 }, 
     const file = /^```ts from=(.+)/m.exec(section)![1]!;
     writeFileSync(join(copy, file), read(file).replace(guard, ''));
 
-    const { exitCode, stdout, stderr } = await bisim(verifyCommand, (await testJar()).path);
+    const { exitCode, stdout, stderr } = await bisim(replayCommand, (await testJar()).path);
     expect(exitCode, stdout + stderr).toBe(1);
     for (const lines of quoted.split('…\n')) expect(`${stdout}\n`).toContain(lines);
   });
@@ -61,7 +57,12 @@ describe.skipIf(!hasJava)('the walkthrough (needs Java)', { timeout: 300_000 }, 
     await page.goto(url);
     await expect
       .poll(() => page.locator('body').innerText(), { timeout: 60_000 })
-      .toContain('the code can do Commit("r2")');
+      .toContain('the code can do Commit("b")');
+    await page.locator('select').first().selectOption({ index: 2 });
+    const text = (): Promise<string> => page.locator('body').innerText();
+    await expect.poll(text, { timeout: 60_000 }).toContain('Step 13 of 13');
+    expect(await text()).toContain('Saved failure: clients can see a history that is not');
+    expect(await text()).not.toContain('Not reproduced');
     explorer.kill('SIGINT');
     expect((await explorer).exitCode).toBe(130);
   });

@@ -56,7 +56,7 @@ function findLinkProblem(files: FileSet, from: string, link: string): string | u
 /** Returns the path and the text of each page of the manual. */
 export function pagesOf(files: FileSet): [string, string][] {
   return [...files].filter(([path]) =>
-    /^(README|CONTRIBUTING|CHANGELOG|docs\/.+|.+\/SKILL)\.md$/.test(path),
+    /^(README|CONTRIBUTING|CHANGELOG|docs\/.+|specs\/\w+\/README|.+\/SKILL)\.md$/.test(path),
   );
 }
 

@@ -73,9 +73,12 @@ bugs that they must catch. \`npm test -- test/repository/tidy.slow.test.ts -u\` 
 
 ## Plain TLC and the editor
 
-The manual shows how to [run plain TLC and the VS Code extension](../docs/bisim/ci.md#plain-tlc-and-the-editor) on these specs,
-and how to [change a guard](../docs/bisim/ci.md#changing-a-spec). In a clone, try a change of Paxos with
-\`npm run verify -- --only MCPaxosGroup-Swap\`, and finish with \`npm run record\`, which takes about 17 CPU minutes.
+Most specs extend modules of \`specs/library\`, so SANY and TLC need \`-DTLA-Library=specs/library\`. The folders of
+[Paxos](replication/README.md), [failover](detection/README.md) and [admission control](admission/README.md) each give the whole command.
+VS Code's TLA+ extension needs \`"tlaplus.moduleSearchPaths": ["../library"]\` in \`.vscode/settings.json\`; the manual has [the steps](../docs/bisim/ci.md#plain-tlc-and-the-editor).
+
+The manual also shows how to [change a guard](../docs/bisim/ci.md#changing-a-spec). In a clone, try a change of Paxos with
+\`npm run verify -- --only MCPaxosGroupDeposed\`, and finish with \`npm run record\`, which takes about 17 CPU minutes.
 
 ## Overrides and former names
 
