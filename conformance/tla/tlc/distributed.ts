@@ -19,6 +19,7 @@ import { classArchive, classPathOf } from './classArchive.ts';
 import { FrameReader } from './frames.ts';
 import { getJar, type Jar } from './jar.ts';
 import { getJava } from './java.ts';
+import { timerMsMax } from '../../base/userCode/watchdog.ts';
 import { runJvm, localeFlags, type JvmOptions, type JvmRun } from './jvm.ts';
 import { TlcReader } from './outputParser.ts';
 import type { TlcResult } from './result.ts';
@@ -309,14 +310,12 @@ async function runWorkerJvm(
   ];
   return runJvm({
     ...jvmBase(settings, args, options.folder),
-    timeoutMs: workerMsMax,
+    // A worker has no time limit other than its server's.
+    timeoutMs: timerMsMax,
     signal: options.signal,
     onStdout: (chunk) => options.onStdout?.(Buffer.from(chunk).toString()),
   });
 }
-
-/** The longest delay of a Node timer. A worker has no time limit other than its server's. */
-const workerMsMax = 2 ** 31 - 1;
 
 /**
  * Runs a worker with this many threads for the server at `host`, until the server reports that it

@@ -18,6 +18,7 @@ import { withDownloadLock } from './downloadLock.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { jarHashVariable } from './jarHash.ts';
 import { getJava } from './java.ts';
+import { loadExeca } from './loadExeca.ts';
 
 /** A known jar. A file is identified as this jar only if its hash matches. */
 export interface JarPin {
@@ -189,7 +190,7 @@ async function downloadFromMaven(folder: string, options: JarOptions): Promise<J
       `-Dartifact=${mavenCoordinates}`,
       `-DoutputDirectory=${temporary}`,
     ];
-    const { execa } = await import('execa');
+    const execa = await loadExeca();
     const run = await execa('mvn', mavenArgs, {
       cwd: folder,
       env: options.environment ?? process.env,

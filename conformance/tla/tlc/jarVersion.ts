@@ -4,6 +4,7 @@
 import { tmpdir } from 'node:os';
 import { findJava } from './java.ts';
 import { localeFlags } from './jvm.ts';
+import { loadExeca } from './loadExeca.ts';
 
 const versionTimeoutMs = 30_000;
 
@@ -34,7 +35,7 @@ export async function queryJarVersion(
   environment: NodeJS.ProcessEnv,
 ): Promise<JarVersion | undefined> {
   const java = await findJava({ environment });
-  const { execa } = await import('execa');
+  const execa = await loadExeca();
   const run = await execa(java.path, [...localeFlags, '-cp', path, 'tlc2.TLC', '-help'], {
     cwd: tmpdir(),
     env: environment,

@@ -3,10 +3,11 @@
 //
 // Invariant: when the promise settles, no process of the group is left.
 
-import { spawn, type ChildProcess } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { registerForCleanup, killGroup } from './children.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { timerMsMax } from '../../base/userCode/watchdog.ts';
+import { loadExeca } from './loadExeca.ts';
 import { watch } from './watchdog.ts';
 
 type JvmStopReason = 'exited' | 'timeout' | 'aborted' | 'stopped';
@@ -49,7 +50,7 @@ export interface JvmOptions {
   /** How long the JVM may take to exit after the time limit. The run is a timeout regardless. */
   readonly graceMs?: number;
   readonly signal?: AbortSignal | undefined;
-  /** The JVM's standard input. Default: none. */
+  /** The JVM's standard input, which is destroyed when the JVM exits. Default: none. */
   readonly input?: Readable;
   readonly onStdout: (chunk: Uint8Array) => void;
   /**
@@ -68,34 +69,32 @@ export function cleanEnvironment(): NodeJS.ProcessEnv {
 }
 
 export async function runJvm(options: JvmOptions): Promise<JvmRun> {
-  const startedMs = performance.now();
   if (options.signal?.aborted)
     return { end: 'aborted', exitCode: undefined, seconds: 0, stderr: '' };
-  const child = spawn(options.java, options.args, {
+  const execa = await loadExeca();
+  const startedMs = performance.now();
+  const isLate = (): boolean => performance.now() - startedMs >= options.timeoutMs;
+  const child = execa(options.java, options.args, {
     cwd: options.cwd,
     env: cleanEnvironment(),
+    extendEnv: false,
+    // Its own process group keeps a Ctrl-C in the terminal from reaching it.
     detached: true,
-    windowsHide: true,
-    stdio: 'pipe',
+    ...(options.input ? { input: options.input } : { stdin: 'ignore' }),
+    buffer: false,
+    reject: false,
+    // To execa, 0 means no limit.
+    timeout: Math.min(Math.max(1, options.timeoutMs + (options.graceMs ?? 0)), timerMsMax),
+    ...(options.signal && { cancelSignal: options.signal }),
+    killSignal: 'SIGKILL',
+    forceKillAfterDelay: false,
   });
-  // A JVM that ends before it has read its input is reported by its exit.
-  child.stdin.on('error', () => undefined);
-  if (options.input) options.input.pipe(child.stdin);
-  else child.stdin.end();
-  const exited = waitForExit(child);
+  // execa does not clean up after a detached child, and could not after a SIGKILL of this process.
   const unregister = registerForCleanup({ pid: child.pid, folder: options.folder });
   const unwatch = watch(child.pid, options.folder);
-  let stopReason: JvmStopReason = 'exited';
-  const stop = (reason: JvmStopReason): void => {
-    if (stopReason === 'exited') stopReason = reason;
-    killGroup(child.pid);
-  };
-  const onAbort = (): void => stop('aborted');
-  let timer = setTimeout(() => {
-    if (stopReason === 'exited') stopReason = 'timeout';
-    timer = setTimeout(() => stop('timeout'), options.graceMs ?? 0);
-  }, options.timeoutMs);
-  options.signal?.addEventListener('abort', onAbort, { once: true });
+  // execa kills only the group's leader, which may be a script that has started the JVM. It then waits
+  // for the output to close.
+  child.once('exit', () => killGroup(child.pid));
   let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => {
     stderr = (stderr + chunk.toString()).slice(-stderrCharsMax);
@@ -107,39 +106,31 @@ export async function runJvm(options: JvmOptions): Promise<JvmRun> {
     wasKilledWhenDone = true;
     killGroup(child.pid);
   });
-  options.onStart?.(() => stop('stopped'));
+  let wasStopped = false;
   try {
-    const exitCode = await exited;
-    if (exitCode instanceof Error) throw startError(options.java, exitCode.message);
-    const seconds = (performance.now() - startedMs) / 1000;
-    // If this thread was busy, the exit may be handled before the timer.
-    const isLate = options.graceMs !== undefined && seconds * 1000 >= options.timeoutMs;
-    if (isLate && stopReason === 'exited') stopReason = 'timeout';
+    options.onStart?.(() => {
+      // The first reason to end the run is the one that is reported.
+      wasStopped ||= options.signal?.aborted !== true && !isLate();
+      killGroup(child.pid);
+    });
+    const result = await child;
+    if (child.pid === undefined) throw startError(options.java, (result.cause as Error).message);
+    let end: JvmStopReason = 'exited';
+    if (wasStopped) end = 'stopped';
+    else if (result.isCanceled) end = 'aborted';
+    else if (result.timedOut || (options.graceMs !== undefined && isLate())) end = 'timeout';
     return {
-      end: stopReason,
-      exitCode: wasKilledWhenDone ? 0 : exitCode,
+      end,
+      exitCode: wasKilledWhenDone ? 0 : result.exitCode,
       signal: child.signalCode,
-      seconds,
+      seconds: (performance.now() - startedMs) / 1000,
       stderr,
     };
   } finally {
-    clearTimeout(timer);
-    options.signal?.removeEventListener('abort', onAbort);
     killGroup(child.pid);
     unwatch();
     unregister();
   }
-}
-
-/**
- * Resolves to the exit code once the output has closed, to undefined if a signal terminated the
- * child, or to the error if it did not start.
- */
-function waitForExit(child: ChildProcess): Promise<number | undefined | Error> {
-  return new Promise((resolve) => {
-    child.once('error', (error) => child.pid === undefined && resolve(error));
-    child.once('close', (code) => resolve(code ?? undefined));
-  });
 }
 
 function startError(java: string, reason: string): EnvironmentError {

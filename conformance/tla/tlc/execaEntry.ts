@@ -1,0 +1,23 @@
+/** The bundle's entry for execa, which `loadExeca.ts` imports by its path. */
+import { transferableAbortController } from 'node:util';
+import { execa as plainExeca, type Options, type ResultPromise } from 'execa';
+
+const NodeAbortController = transferableAbortController().constructor as typeof AbortController;
+
+/**
+ * Starts a program. A test environment such as jsdom replaces the global AbortController with one that
+ * Node's own functions reject. execa would then throw after it has started the program, and lose it.
+ */
+export function execa<const O extends Options>(
+  file: string,
+  args: readonly string[],
+  options: O,
+): ResultPromise<NonNullable<unknown> & O> {
+  const installed = globalThis.AbortController;
+  globalThis.AbortController = NodeAbortController;
+  try {
+    return plainExeca(file, args, options);
+  } finally {
+    globalThis.AbortController = installed;
+  }
+}
