@@ -1,11 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { historyOf } from '../../../conformance/project/binding/operation.ts';
+import type { HistoryEvent, Status } from '../../../conformance/project/binding/operation.ts';
 import { timelineLines } from '../../../conformance/report/text/timelineText.ts';
 
-const put = (process, value) => ({ type: 'invoke', process, op: 'put', value }) as const;
-const get = (process) => ({ type: 'invoke', process, op: 'get' }) as const;
-const done = (process, result?, status = 'ok') => ({ type: 'return', process, result, status });
-const draw = (...events) => timelineLines(historyOf(events));
+const put = (process: string, value: number) =>
+  ({ type: 'invoke', process, op: 'put', value }) as const;
+const get = (process: string) => ({ type: 'invoke', process, op: 'get' }) as const;
+const done = (process: string, result?: unknown, status: Status = 'ok') =>
+  ({ type: 'return', process, result, status }) as const;
+const draw = (...events: HistoryEvent[]) => timelineLines(historyOf(events));
 
 describe('the timeline of a terminal', () => {
   it('overlaps the bars of concurrent operations only', () => {

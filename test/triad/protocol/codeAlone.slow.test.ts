@@ -9,7 +9,10 @@ import {
 } from '../../../conformance/checks/modelCheck/recordedGraph.ts';
 import { searchConsequences } from '../../../conformance/checks/replay/consequences/searchConsequences.ts';
 import { findConfig, loadConfig } from '../../../conformance/config.ts';
-import { loadAnyBinding } from '../../../conformance/project/binding/loadBinding.ts';
+import {
+  loadAnyBinding,
+  type AnyBinding,
+} from '../../../conformance/project/binding/loadBinding.ts';
 import { loadProject } from '../../../conformance/project/config/bindModels.ts';
 import { decodeGraph } from '../../../conformance/tla/graph/saved/savedGraph.ts';
 import { hasJava, testJar } from '../../toolkit/tlcPresent.ts';
@@ -27,7 +30,7 @@ describe.skipIf(!hasJava)("triad's code alone (needs Java)", () => {
       const path = recordingPath(files);
       const { graph, facts } = readRecording(path, readFileSync(path));
       const spec = { files, jar: (await testJar()).path };
-      const code = await loadAnyBinding(binding!.path, transpiled);
+      const code = (await loadAnyBinding(binding!.path, transpiled)) as AnyBinding;
       const job = { graph: decodeGraph(graph), facts, spec };
       const found = await searchConsequences(job, code, { signal: new AbortController().signal });
       expect(found, name).toMatchObject({

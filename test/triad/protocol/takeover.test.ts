@@ -7,7 +7,9 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readRecording } from '../../../conformance/checks/modelCheck/recordedGraph.ts';
 import { searchConsequences } from '../../../conformance/checks/replay/consequences/searchConsequences.ts';
+import type { Binding, BoundAction } from '../../../conformance/project/binding/binding.ts';
 import { decodeGraph } from '../../../conformance/tla/graph/saved/savedGraph.ts';
+import { historyEvent } from '../bindings/paxosGroup/history.ts';
 import { mapByName } from '../bindings/paxosGroup/model.ts';
 import { binding, type World } from '../bindings/takeover.ts';
 
@@ -15,23 +17,23 @@ import { binding, type World } from '../bindings/takeover.ts';
 async function search(model: string, fault = (world: World): World => world) {
   const path = join(import.meta.dirname, `../../../specs/detection/recorded/${model}.graph`);
   const { graph, facts } = readRecording(path, readFileSync(path));
-  const results = { read: new Set(), readBack: new Set(), write: new Set() };
-  const code = {
+  const results: Record<string, Set<unknown>> = {};
+  const code: Binding<World> = {
     ...binding,
-    actions: mapByName(
-      Object.keys(binding.actions),
-      (name) =>
-        (...args) =>
-          binding.actions[name](...args).map(fault),
-    ),
-    history(...args) {
-      const event = binding.history(...args);
-      if (event?.status === 'ok') results[event.process].add(event.result);
+    actions: mapByName(Object.keys(binding.actions), (name): BoundAction<World> => {
+      return (...args) => (binding.actions[name]!(...args) as World[]).map(fault);
+    }),
+    history(_action, _args, before, after) {
+      const event = historyEvent(before.group, after.group);
+      if (event?.type === 'return' && event.status === 'ok')
+        (results[event.process] ??= new Set()).add(event.result);
       return event;
     },
   };
   const { signal } = new AbortController();
-  const found = await searchConsequences({ graph: decodeGraph(graph), facts }, code, { signal });
+  const found = await searchConsequences({ graph: decodeGraph(graph), facts }, code, {
+    signal,
+  });
   return { ...found, results };
 }
 
@@ -46,8 +48,8 @@ describe('the histories of a takeover', () => {
     const { historySearch, history, results } = await search('MCTakeover-Reads');
     expect(historySearch?.end).toBe('exhausted');
     expect(history).toBeUndefined();
-    expect(results.read).toEqual(new Set([null, 'write']));
-    expect(results.readBack).toEqual(new Set(['write']));
+    expect(results['read']).toEqual(new Set([null, 'write']));
+    expect(results['readBack']).toEqual(new Set(['write']));
   });
 
   it('expose a new leader that does not wait for the old lease', { tags: 'slow' }, async () => {
@@ -57,6 +59,6 @@ describe('the histories of a takeover', () => {
 
   it('show, among five members, the write that only one voter held', { tags: 'slow' }, async () => {
     const { results } = await search('MCTakeover-Five');
-    expect(results.read).toEqual(new Set(['write']));
+    expect(results['read']).toEqual(new Set(['write']));
   });
 });

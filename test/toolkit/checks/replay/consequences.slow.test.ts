@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { CodePath } from '../../../../conformance/results/replay/consequences.ts';
 import { replayReportSchema } from '../../../../conformance/results/schemas/replayReport.ts';
 import { blockForever } from '../../blockForever.ts';
 import { executablePath, launchChromium, watchProblems } from '../../report/chromium.ts';
@@ -43,9 +44,9 @@ const history = `history(action, _args, { cached }, { value }) {
 const keepsCache = { Write: 'value < 2 ? { value: value + 1, cached } : undefined' };
 const fillsAgain = { Fill: '({ value, cached: [value] })' };
 
-function bindingOf(bug, fields = ''): string {
+function bindingOf(bug: Partial<typeof correct>, fields = ''): string {
   const actions = Object.entries({ ...correct, ...bug }).map(
-    ([name, body]) => `${name}: ({ value, cached }) => ${String(body)}`,
+    ([name, body]) => `${name}: ({ value, cached }) => ${body}`,
   );
   return `export const cache = {
     name: 'cache', spec: 'specs/Cache.tla', init: () => ({ value: 0, cached: [] }), view: (state) => state,
@@ -91,7 +92,7 @@ describe.skipIf(!hasJava)('the search of the code alone (needs Java)', () => {
     return { failures, code, consequences: consequences!, text };
   }
 
-  const labelsOf = ({ path }) => path.map(({ label }) => label);
+  const labelsOf = ({ path }: CodePath) => path.map(({ label }) => label);
 
   it('finds a violated invariant and a stale read, and draws that', async () => {
     const { consequences, text } = await replay(bindingOf(keepsCache, history));
