@@ -13,14 +13,13 @@ export class ClientHistory {
 
   static empty(): ClientHistory {
     let count = 0;
-    return new ClientHistory([], () => count++);
+    return new ClientHistory([], false, () => count++);
   }
 
-  private constructor(events: readonly HistoryEvent[], nextId: () => number) {
+  private constructor(events: readonly HistoryEvent[], isViolation: boolean, nextId: () => number) {
     this.id = nextId();
     this.events = events;
-    this.isViolation =
-      events.length > 0 && checkRunHistory(historyOf(events)).verdict === 'violation';
+    this.isViolation = isViolation;
     this.#nextId = nextId;
   }
 
@@ -31,7 +30,13 @@ export class ClientHistory {
     const key = inspect(added, { ...unabridged, sorted: true });
     let extension = this.#extensions.get(key);
     if (extension === undefined) {
-      extension = new ClientHistory([...this.events, ...added], this.#nextId);
+      const events = [...this.events, ...added];
+      const operations = historyOf(events);
+      // A call that has not returned may have no effect, so it changes no verdict.
+      const isViolation = added.some(({ type }) => type === 'return')
+        ? checkRunHistory(operations).verdict === 'violation'
+        : this.isViolation;
+      extension = new ClientHistory(events, isViolation, this.#nextId);
       this.#extensions.set(key, extension);
     }
     return extension;

@@ -27,7 +27,8 @@ import { ViolatedHistory, ViolatedProperty } from './goals.ts';
 type SearchJob = Pick<ShardJob, 'graph' | 'traces' | 'guided' | 'facts' | 'spec'>;
 type Context = PureReplayContext<unknown>;
 
-const nothingToSeek = 'there is no invariant, action property or history that it can check';
+const nothingToSeek =
+  'the cfg has no invariant or action property that it can check, and the binding has no `history`';
 
 export async function searchConsequences(
   job: SearchJob,
