@@ -4,7 +4,8 @@
  * in all of them. The check of one model lists it as accepted, and `verify` decides.
  */
 import { existsSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
+import { modelsIn, type ListedModel } from '../../project/config/listedModels.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { cachedByText, withoutComments } from '../../tla/modules/specText.ts';
 import { cached } from '../../base/collections/cached.ts';
@@ -20,11 +21,6 @@ import type { Caveat } from './caveats.ts';
 import { subjectOf } from './modelFindings.ts';
 import { createCarrier } from '../../base/verdict/baseline.ts';
 import { isCfgPath, readCfgText, cfgStem } from '../../tla/tlc/cfgText.ts';
-
-interface ListedModel {
-  readonly module: string;
-  readonly cfg: string;
-}
 
 /** How the check of a single model reports a shared gap. */
 function gapOfOneModel({ gap: found, models }: SharedGap): Gap {
@@ -69,19 +65,10 @@ export function gapsOfAllModels(
  */
 async function listedModels({ options, original }: CheckContext): Promise<ListedModel[]> {
   const { cfg } = options.originalFiles ?? original.files;
-  const folder = resolve(dirname(cfg));
-  const manifest = join(folder, 'models.json');
-  if (!isCfgPath(cfg) || !existsSync(manifest)) return [];
-  // Loaded late, because the manifest's schema takes a tenth of a small check's time.
-  const { readModels } = await import('../../project/config/manifests.ts');
-  const { rootModule } = await import('../../project/config/project.ts');
-  const models = readModels(manifest).models.map((row) => ({
-    module: rootModule(folder, row),
-    cfg: resolve(folder, row.cfg),
-    mustPass: row.expect.verdict === 'ok',
-  }));
+  if (!isCfgPath(cfg)) return [];
+  const models = await modelsIn(dirname(cfg));
   return models.some((each) => each.cfg === resolve(cfg))
-    ? models.filter((each) => each.mustPass && existsSync(each.cfg))
+    ? models.filter((each) => each.row.expect.verdict === 'ok' && existsSync(each.cfg))
     : [];
 }
 

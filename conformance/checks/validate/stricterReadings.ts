@@ -9,6 +9,9 @@ import type { PlannedEvent, PlannedTrace, TracePlan } from './tracePlan.ts';
 /** Bounds the time that a reading adds to a long trace. */
 const eventsMax = 2_000;
 
+/** The group of the gap of a run that is within the constraints until its last step. */
+export const lastStepGroup = 'last-step';
+
 interface Reading {
   readonly events: readonly PlannedEvent[];
   /** What the states and steps must satisfy, in place of the cfg's properties. */
@@ -19,7 +22,10 @@ interface Reading {
 
 export function stricterReadings(plan: TracePlan, trace: PlannedTrace): Reading[] {
   const events = trace.events.slice(0, eventsMax);
-  return [...withoutUnrecordedChanges(plan, events, trace), ...withinConstraints(plan, events)];
+  return [
+    ...withoutUnrecordedChanges(plan, events, trace),
+    ...withinConstraints(plan, events, trace),
+  ];
 }
 
 /**
@@ -56,7 +62,11 @@ function withoutUnrecordedChanges(
 }
 
 /** The constraints of the cfg hold. */
-function withinConstraints({ model }: TracePlan, events: readonly PlannedEvent[]): Reading[] {
+function withinConstraints(
+  { model, rules }: TracePlan,
+  events: readonly PlannedEvent[],
+  trace: PlannedTrace,
+): Reading[] {
   const { syntax, cfg } = model;
   const names = [...cfg.constraints, ...cfg.actionConstraints];
   if (names.length === 0) return [];
@@ -66,11 +76,20 @@ function withinConstraints({ model }: TracePlan, events: readonly PlannedEvent[]
     cfg.actionConstraints.includes(each.name) ? { ...each, kind: 'step' } : each,
   );
   const gapAt = (index: number): Gap => {
-    const { file, line } = events[index]!.event;
+    const { file, line, actions } = events[index]!.event;
+    const isOneStep =
+      rules.silent.length === 0 &&
+      actions.length === 1 &&
+      !Object.hasOwn(rules.composed, actions[0]!);
+    const isLastStep = isOneStep && index > 0 && index === trace.events.length - 1;
     const text = `${file}:${line}: the run violates the constraint ${names.join(' or ')}, which is not required of runs`;
     const next =
       'Widen the constraint to include this run. If runs must satisfy it, list it as an INVARIANT or a PROPERTY too.';
-    return gap('beyond-graph', text, { next, location: { file, line } });
+    return gap('beyond-graph', text, {
+      next,
+      location: { file, line },
+      ...(isLastStep && { group: lastStepGroup }),
+    });
   };
   return [{ events, requirements, gapAt }];
 }

@@ -33,21 +33,14 @@ export async function bindModels(
   directories: readonly SpecDirectory[],
   cacheFolder?: string,
 ): Promise<Project> {
-  const { root, libraries, limits } = project;
   const bound = new Map<Model, Model>();
-  for (const { specDirectory, bindings: paths, exec } of directories) {
-    const bindings: BindingFile[] = [];
-    const load = async (path: string): Promise<void> => {
-      bindings.push(await readBinding(root, path, cacheFolder, limits.timeoutMs));
-    };
-    for (const path of paths) await load(path);
+  for (const directory of directories) {
+    const bind = await loadDirectory(project, directory, cacheFolder);
+    const { specDirectory } = directory;
     for (const model of project.models.filter((each) => each.specDirectory === specDirectory)) {
       // The copy fixes the model's hashes, against which an edit during the run is detected.
       const { isBindingUnloaded, ...unbound } = model;
-      bound.set(model, unbound);
-      if (!isBindingUnloaded) continue;
-      for (const path of siblingBindingsFor(model, bindings, libraries)) await load(path);
-      bound.set(model, withBinding(unbound, { libraries, bindings, exec }));
+      bound.set(model, isBindingUnloaded ? await bind(unbound) : unbound);
     }
   }
   const current = (model: Model): Model => bound.get(model) ?? model;
@@ -57,6 +50,46 @@ export async function bindModels(
     control: current(mutant.control),
   }));
   return { ...project, models: project.models.map(current), mutants };
+}
+
+/** Links models to their code, even if `verify` does not replay them. Omits those that have none. */
+export async function codeOfModels(
+  project: Project,
+  models: readonly Model[],
+  cacheFolder?: string,
+): Promise<Model[]> {
+  const bound: Model[] = [];
+  for (const directory of project.directories) {
+    const own = models.filter(({ specDirectory }) => specDirectory === directory.specDirectory);
+    if (own.length === 0) continue;
+    const bind = await loadDirectory(project, directory, cacheFolder);
+    for (const model of own) {
+      try {
+        bound.push(await bind(model));
+      } catch (error) {
+        const isUnbound = error instanceof UsageError && error.code === 'no-binding';
+        if (!isUnbound || hasBinding(model)) throw error;
+      }
+    }
+  }
+  return bound;
+}
+
+/** Loads the bindings of a spec directory, and returns a function that links one of its models. */
+async function loadDirectory(
+  { root, libraries, limits }: Project,
+  { bindings: paths, exec }: SpecDirectory,
+  cacheFolder?: string,
+): Promise<(model: Model) => Promise<Model>> {
+  const bindings: BindingFile[] = [];
+  const load = async (path: string): Promise<void> => {
+    bindings.push(await readBinding(root, path, cacheFolder, limits.timeoutMs));
+  };
+  for (const path of paths) await load(path);
+  return async (model) => {
+    for (const path of siblingBindingsFor(model, bindings, libraries)) await load(path);
+    return withBinding(model, { libraries, bindings, exec });
+  };
 }
 
 async function readBinding(

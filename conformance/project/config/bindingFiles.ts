@@ -30,6 +30,7 @@ import { filesLoadedFor } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles.ts';
+import { moduleNamedByCfg } from './rootModule.ts';
 import { firstModelFlag, type FlagModelRequest } from './flagModel/modelFlags.ts';
 
 type CodeBinding = AnyBinding | AnyRunningBinding;
@@ -69,6 +70,8 @@ interface BindingRequest {
   readonly path: string;
   /** A cfg to use instead of the binding's own `model`. */
   readonly cfg?: string | undefined;
+  /** The root module of `cfg`. Default: the module after which it is named, or else the spec. */
+  readonly module?: string | undefined;
   readonly modelFlags?: FlagModelRequest | undefined;
   /** The folder against which relative paths are resolved. */
   readonly from: string;
@@ -85,15 +88,10 @@ function requireSpec(bound: BoundModel | BoundCode): BoundModel {
   return bound;
 }
 
-async function loadBindingFile({
-  path: bindingPath,
-  cfg,
-  modelFlags,
-  from,
-  timeout,
-}: BindingRequest): Promise<BoundModel | BoundCode> {
+async function loadBindingFile(request: BindingRequest): Promise<BoundModel | BoundCode> {
+  const { modelFlags, from, timeout } = request;
   const path = requireFile(
-    resolve(from, bindingPath),
+    resolve(from, request.path),
     'binding',
     'Give the file that exports the result of defineBinding.',
   );
@@ -103,7 +101,7 @@ async function loadBindingFile({
   if (!hasSpec(binding) && flag !== undefined) throw needsSpec(binding.name, flag);
   if (!hasSpec(binding))
     return { binding, path, files: undefined, closure: closureOf(binding, path) };
-  return boundModel(binding, { path, ...(cfg !== undefined && { cfg }), modelFlags, from });
+  return boundModel(binding, { ...request, path });
 }
 
 export function isBoundModel(source: unknown): source is BoundModel | BoundCode {
@@ -189,7 +187,7 @@ export function modelFiles(
   const spec = resolve(root, binding.spec);
   const libraries = (binding.libraries ?? []).map((folder) => resolve(root, folder));
   return specFiles({
-    spec: rootModule(spec, cfg),
+    spec: request.module ?? (cfg && moduleNamedByCfg(cfg)) ?? spec,
     libraries,
     from: request.from,
     modelFlags: request.modelFlags,
@@ -242,21 +240,4 @@ function resolveCfgPath(
 ): string | undefined {
   if (cfg !== undefined) return isAbsolute(cfg) ? cfg : resolve(from, cfg);
   return binding.model === undefined ? undefined : resolve(root, binding.model);
-}
-
-/**
- * The root module of MCName-bounds.cfg is MCName-bounds.tla or MCName.tla in the same folder. If
- * neither exists, it is the spec itself.
- */
-function rootModule(spec: string, cfg: string | undefined): string {
-  if (cfg === undefined) return spec;
-  const stem = cfg.replace(/\.(cfg|tla)$/, '');
-  for (const candidate of [`${stem}.tla`, `${stem.replace(/-[^/\\-]*$/, '')}.tla`]) {
-    try {
-      return requireFile(candidate, 'module', '');
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-    }
-  }
-  return spec;
 }

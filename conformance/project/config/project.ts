@@ -8,7 +8,7 @@ import type { Config, LoadedConfig } from '../../config.ts';
 import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
 import type { SpecClosure } from '../../tla/modules/specClosure.ts';
-import { moduleFile, requireSpec, specClosure } from '../../tla/modules/specClosure.ts';
+import { requireSpec, specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { readCombinations, type DeclaredCombinations } from './declaredCombinations.ts';
 import { readProof, type DeclaredProof } from './declaredProof.ts';
@@ -21,7 +21,7 @@ import { baselinePathOf } from '../../base/io/configNames.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { readBaseline } from './baselineFile.ts';
 import { rejectCommunityNeeds } from '../../tla/tlc/communityNeeds.ts';
-import { cfgStem } from '../../tla/tlc/cfgText.ts';
+import { isReplayed, listedModel, type ListedModel } from './listedModels.ts';
 
 export interface BindingFile {
   readonly path: string;
@@ -38,15 +38,9 @@ export interface BindingFile {
   readonly isRunning?: boolean;
 }
 
-export interface Model {
-  /** The name of its cfg file without the extension, which is unique in the project. */
-  readonly name: string;
-  /** Its entry in models.json. */
-  readonly row: ModelRow;
+export interface Model extends ListedModel {
   /** Relative to the root. The config lists these directories under `rooms`. */
   readonly specDirectory: string;
-  readonly module: string;
-  readonly cfg: string;
   readonly closure: SpecClosure;
   /** The hash of its modules and cfg. A recorded graph is valid only if it has the same hash. */
   readonly hash: string;
@@ -245,25 +239,16 @@ function harnessesOf({ root, config }: LoadedConfig): DeclaredHarness[] {
   });
 }
 
-const isReplayed = ({ replay, tours, mode, guided, search }: ModelRow): boolean =>
-  replay ||
-  tours ||
-  Boolean(search?.paths) ||
-  mode === 'simulate' ||
-  (mode === 'guided' && guided?.specOnly !== true);
-
 function readModel(
   context: Pick<Project, 'root' | 'libraries'>,
   folder: string,
   row: ModelRow,
 ): Model {
   const { root, libraries } = context;
-  const name = cfgStem(row.cfg);
-  const cfg = join(folder, row.cfg);
+  const { name, module, cfg } = listedModel(folder, row);
   if (!existsSync(cfg)) {
     throw new UsageError('no-cfg', `${name}: there is no ${cfg}`, 'Correct models.json.');
   }
-  const module = rootModule(folder, row);
   requireSpec(module);
   let closure: SpecClosure | undefined;
   let hash: string | undefined;
@@ -298,18 +283,6 @@ export function modelHash(
   const read = (path: string): string =>
     reduce(readFileSync(path, 'utf8'), { isCfg: path === cfg });
   return hashParts([basename(module), hashFiles(root, [...files, cfg], read)]);
-}
-
-/**
- * The root module is the row's `module`, or else is named after the model. If that file does not
- * exist, the part of the model's name before the first dash is tried.
- */
-export function rootModule(folder: string, { module, model }: ModelRow): string {
-  const exactNameFile = moduleFile(folder, module ?? model);
-  const prefixNameFile = moduleFile(folder, model.split('-')[0] ?? model);
-  return module === undefined && !existsSync(exactNameFile) && existsSync(prefixNameFile)
-    ? prefixNameFile
-    : exactNameFile;
 }
 
 function checkUniqueNames(

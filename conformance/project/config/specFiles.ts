@@ -18,6 +18,10 @@ import {
   readCfgText,
 } from '../../tla/tlc/cfgText.ts';
 import { specBytesMax } from '../../tla/modules/readModule.ts';
+import { shellWord } from '../../base/text/shellWord.ts';
+import { modelsNear } from './listedModels.ts';
+import { findNamedModel, ModelChoiceError, rejectSecondCfg } from './modelNames.ts';
+import { extendingRoot, rootModule } from './rootModule.ts';
 import { type ProjectSettings, readProjectSettings } from './projectSettings.ts';
 import { rejectCommunityNeeds } from '../../tla/tlc/communityNeeds.ts';
 import { firstModelFlag, type SavedFiles, type FlagModelRequest } from './flagModel/modelFlags.ts';
@@ -52,7 +56,7 @@ export interface FoundSpec extends Pick<SpecFiles, 'module' | 'libraryPaths' | '
 }
 
 export interface SpecFilesRequest {
-  /** The path of a .tla file, with or without the extension. */
+  /** The path of a .tla file, with or without the extension, or of a cfg, or a model's listed name. */
   readonly spec: string;
   /**
    * The path of a .cfg file, relative to `from` or to the spec's folder. Default: the cfg named
@@ -107,7 +111,25 @@ export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
   return { ...found, ...(await buildFlagModel(found, modelFlags)), name };
 }
 
+/** Finds the root module and the cfg of a model, however the user has named it. */
 export async function findSpec(request: SpecFilesRequest): Promise<FoundSpec> {
+  const { spec, from, modelFlags = {} } = request;
+  const named = await findNamedModel(spec, from);
+  if (named !== undefined) {
+    rejectSecondCfg(spec, request.cfg);
+    const cfg = requireFile(named.cfg, 'cfg', 'Correct the path.');
+    const module = named.module ?? (await rootModule(cfg));
+    if (module !== undefined) return findFiles({ ...request, spec: module, cfg });
+    const advice = `Give its root .tla file, and add --config ${shellWord(spec)}.`;
+    throw new UsageError('no-module', `no module beside ${spec} has a name like it`, advice);
+  }
+  const found = await findFiles(request);
+  const { cfg } = found;
+  const root = cfg && (await extendingRoot({ ...found, cfg }, modelFlags));
+  return root ? findFiles({ ...request, spec: root, cfg }) : found;
+}
+
+async function findFiles(request: SpecFilesRequest): Promise<FoundSpec> {
   const { spec, libraries, community, from } = request;
   const specPath = resolve(from, spec);
   const module = requireFile(
@@ -122,7 +144,7 @@ export async function findSpec(request: SpecFilesRequest): Promise<FoundSpec> {
   const root = projectRoot(dirname(module));
   const extraLibraries = (libraries ?? []).map((path) => requireFolder(resolve(from, path)));
   checkModuleFile(module);
-  const path = cfgPath(module, request);
+  const path = await cfgPath(module, request);
   if (path !== undefined) checkCfgFile(path);
   const libraryPaths = await libraryPathsOf(module, extraLibraries, community);
   return { module, cfg: path, libraryPaths, root };
@@ -176,7 +198,10 @@ export async function resolveLibraries(
   return community ? [...folders, await communityModules()] : folders;
 }
 
-function cfgPath(module: string, { cfg, from, modelFlags }: SpecFilesRequest): string | undefined {
+async function cfgPath(
+  module: string,
+  { cfg, from, modelFlags }: SpecFilesRequest,
+): Promise<string | undefined> {
   if (modelFlags?.withoutCfg) return undefined;
   const folder = dirname(module);
   const upperCase = `${module.slice(0, -'.tla'.length)}.CFG`;
@@ -184,7 +209,7 @@ function cfgPath(module: string, { cfg, from, modelFlags }: SpecFilesRequest): s
     renamingAdvice(existsSync(upperCase) ? upperCase : '', '.cfg') ??
     'Specify the .cfg with --config, or put one with the module’s name beside it.';
   if (cfg === undefined) {
-    const path = findDefaultCfg(module, folder);
+    const path = await findDefaultCfg(module, folder);
     // A misnamed cfg or a broken link shows that the user has meant a cfg to be read.
     const isAbsent = [path, upperCase].every((each) => !lstatSync(each, { throwIfNoEntry: false }));
     return isAbsent && modelFlags !== undefined ? undefined : requireFile(path, 'cfg', hint);
@@ -195,14 +220,15 @@ function cfgPath(module: string, { cfg, from, modelFlags }: SpecFilesRequest): s
   const existing = names
     .flatMap((each) => [resolve(from, each), resolve(folder, each)])
     .find((path) => existsSync(path));
-  return requireFile(existing ?? resolve(from, name), 'cfg', hint);
+  const path = existing ?? (await findNamedModel(cfg, from))?.cfg ?? resolve(from, name);
+  return requireFile(path, 'cfg', hint);
 }
 
 /**
  * Returns the cfg with the module's name, or else the only one whose name starts with it,
  * optionally after `MC`, or else the module if it has a CONFIG section.
  */
-function findDefaultCfg(module: string, folder: string): string {
+async function findDefaultCfg(module: string, folder: string): Promise<string> {
   const stem = basename(module, '.tla');
   const sameName = join(folder, `${stem}.cfg`);
   if (existsSync(sameName)) return sameName;
@@ -213,11 +239,11 @@ function findDefaultCfg(module: string, folder: string): string {
   if (first !== undefined && matches.length === 1) return join(folder, first);
   if (hasConfigSection(module)) return module;
   if (matches.length < 2) return sameName;
-  throw new UsageError(
-    'which-cfg',
-    `${stem} has ${matches.length} cfgs: ${matches.sort().join(', ')}`,
-    'Choose one with --config.',
-  );
+  const listed = await modelsNear(folder);
+  const candidates = matches
+    .map((name) => join(folder, name))
+    .map((cfg) => listed.find((model) => model.cfg === cfg) ?? { cfg });
+  throw new ModelChoiceError('which-cfg', `${stem} has ${matches.length} cfgs`, candidates);
 }
 
 // Files are validated by name, size and first bytes only, so a huge invalid file is rejected

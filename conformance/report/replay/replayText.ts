@@ -11,6 +11,7 @@ import { groupBy } from '../../base/collections/groupBy.ts';
 import { sum } from '../../base/collections/sum.ts';
 import { phaseNoun } from './phaseNoun.ts';
 import { groupByCause } from '../../results/replay/causes.ts';
+import { leftToModelsLines } from '../../results/replay/neverEnabled.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
 import type { Problem } from '../../results/problem.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
@@ -32,6 +33,7 @@ export function replayText(
     ...(verbose ? [...actionLines(report), ...uncoveredLines(report)] : []),
     ...(guided === undefined ? [] : guidedLines(guided, verbose)),
     ...(schedules === undefined ? [] : [scheduleCoverageLine(schedules, verbose)]),
+    ...leftToModelsLines(report.gaps),
     // The reason for any other verdict is a gap.
     ...(verdict === 'violation' && reason !== null ? [reason] : []),
     ...(verbose && verdict !== 'ok' ? [`checked: ${workText(report)}`] : []),

@@ -80,6 +80,8 @@ export interface Startup {
 
 export interface CliContext extends Cli {
   readonly startup?: Startup | undefined;
+  /** The command line, from the subcommand on. */
+  readonly args?: readonly string[];
 }
 
 export type Subcommand = Command<CliContext>;
@@ -115,7 +117,7 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
     type ParsedFlags = FlagsOf<FlagTable> & CommandFlags;
     return function (this: CliContext, given: ParsedFlags, ...rest: [string, ...string[]]) {
       const flagValues = withDeclaredKeys(given, namedFlags);
-      return runCommand(name, flagValues, this.startup, (context) => {
+      return runCommand(name, flagValues, this, (context) => {
         const { cwd } = context;
         const request = flagModelRequest(
           { command: name, cwd },
@@ -140,7 +142,7 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
 async function runCommand(
   commandName: string,
   flags: CommandFlags & { readonly jarSha256?: string },
-  startup: Startup | undefined,
+  { startup, args = [commandName] }: CliContext,
   body: (context: CommandContext) => Promise<CommandOutcome>,
 ): Promise<void> {
   const { json, debug, reporter = [], jarSha256 } = flags;
@@ -170,7 +172,7 @@ async function runCommand(
     await outcome.keepRunning();
     process.exitCode = exitCodes.interrupted;
   } catch (error) {
-    process.exitCode = await reportFailure(commandName, error, { debug, reporters, signal });
+    process.exitCode = await reportFailure(commandName, error, { debug, reporters, signal, args });
   } finally {
     removeSignalHandlers();
   }
@@ -220,12 +222,19 @@ const interruption = { exit: 'interrupted', message: 'interrupted', next: 'Run a
 async function reportFailure(
   commandName: string,
   error: unknown,
-  options: { debug: boolean; reporters: readonly Reporter[]; signal: AbortSignal },
+  options: {
+    debug: boolean;
+    reporters: readonly Reporter[];
+    signal: AbortSignal;
+    args: readonly string[];
+  },
 ): Promise<number> {
   // Loaded late, so that a quick subcommand costs little more than starting Node.
   const { taskError } = await import('../../project/tasks/taskError.ts');
   const { errorOutcome } = await import('../../report/outcomes/errorOutcome.ts');
-  const failure = options.signal.aborted ? interruption : taskError(commandName, error);
+  const { withChoiceTable } = await import('./modelChoice.ts');
+  const shown = withChoiceTable(error, options.args, process.cwd());
+  const failure = options.signal.aborted ? interruption : taskError(commandName, shown);
   const outcome = errorOutcome({ ...failure, what: commandName }, options.debug);
   // The reporters themselves may be what is wrong.
   return printOutcome(outcome, options.reporters, sinks()).catch(() =>

@@ -50,7 +50,11 @@ export const coverageCommand = defineCommand({
     'Measures spec coverage by replaying the model against the code, or from recorded ' +
     'traces. Lists the actions and argument combinations that were never taken and the ' +
     'guards that were never exercised.',
-  positional: argumentList('BINDING', 'Files that export bindings', 0),
+  positional: argumentList(
+    'BINDING',
+    'Files that export bindings, or the listed names or cfgs of models',
+    0,
+  ),
   flags,
   load: async () => {
     const { runCoverage } = await import('./runCoverage.ts');

@@ -45,7 +45,7 @@ export const exploreCommand = defineCommand({
     'command prints its address and runs until Ctrl-C.',
   positional: argumentList(
     'FILE',
-    'A spec (.tla) or a binding, and any saved results, scenarios or ITF traces to open',
+    'A spec (.tla), a binding, or a model’s listed name or cfg, and any saved results, scenarios or ITF traces to open',
     1,
   ),
   flags,

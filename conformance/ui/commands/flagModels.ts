@@ -14,6 +14,9 @@ import { modelFlags, type FlagsOf } from './options.ts';
 export interface ModelFlagValues extends FlagsOf<typeof modelFlags> {
   readonly config?: string | readonly string[];
   readonly jar?: string;
+  readonly liveness?: string;
+  readonly properties?: boolean;
+  readonly skipProperty?: readonly string[];
   readonly deadlock?: boolean;
   readonly translate?: boolean;
   readonly writeTranslation?: boolean;
@@ -44,9 +47,22 @@ export function flagModelRequest(
     checkDeadlock: values.deadlock,
     checksProperties: !commandsWithoutProperties.has(command),
     checksCode: commandsOnCode.has(command),
+    needsNames: neededNames(command, values),
     jar: values.jar,
     translates: values.translate === true || values.writeTranslation === true,
   };
+}
+
+function neededNames(command: string, values: ModelFlagValues): FlagModelRequest['needsNames'] {
+  // These read a spec of rules or of a data type, in a module that they generate.
+  if (command === 'fuzz' || command === 'linearize') return undefined;
+  const skipsSections =
+    command === 'eval' ||
+    command === 'prove' ||
+    values.liveness === 'off' ||
+    values.properties === false ||
+    values.skipProperty !== undefined;
+  return skipsSections ? 'replacements' : 'all';
 }
 
 let channelCount = 0;

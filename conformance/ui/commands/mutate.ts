@@ -63,7 +63,7 @@ export const mutateCommand = defineCommand({
     'in the checks). Exits with 1 if there are holes.',
   positional: argument(
     'BINDING',
-    'File that exports the binding, which maps the spec’s actions to code',
+    'File that exports the binding, which maps the spec’s actions to code, or a model’s listed name or cfg',
   ),
   flags,
   load: async () => {

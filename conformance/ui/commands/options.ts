@@ -148,7 +148,10 @@ export function parseSimulate(input: string): SimulateFlag {
   return flag;
 }
 
-export const specArgument = argument('SPEC', 'Root module of the spec (.tla file)');
+export const specArgument = argument(
+  'SPEC',
+  'The spec (.tla file), or a model’s cfg or its name in models.json',
+);
 
 export const specConfig = text('FILE', 'The model’s cfg (default: SPEC with the extension .cfg)');
 

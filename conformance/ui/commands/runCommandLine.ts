@@ -143,7 +143,7 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
     stdout.write(await listCompletions(application, args.slice(1), flagsOf(args[1])));
   } else {
     const words = inCurrentSpelling(args, flagsOf(name));
-    await run(application, words, { process: stricliProcess, startup });
+    await run(application, words, { process: stricliProcess, startup, args });
   }
   // Stricli uses negative exit codes for an unknown command or flag. Report those as usage errors.
   if (!stricliProcess.exitCode) return;

@@ -3,6 +3,7 @@
  */
 import { dirname, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { findBinding } from '../../project/config/namedCode.ts';
 import { bindingFiles } from '../../project/config/bindingFiles.ts';
 import type { CoverageReport } from '../../results/schemas/coverageReport.ts';
 import { formatColumns } from '../../report/text/columns.ts';
@@ -40,8 +41,8 @@ export async function runCoverage(
   let unchecked: Gap[] = [];
   try {
     for (const path of paths) {
-      const cfg = config !== undefined && { cfg: config };
-      const boundModel = await bindingFiles({ path, from, timeout, modelFlags, ...cfg });
+      const named = await findBinding(path, { cfg: config, from });
+      const boundModel = await bindingFiles({ ...named, from, timeout, modelFlags });
       progress.started(boundModel.binding.name);
       const result = await coverBinding(boundModel, {
         ...rest,

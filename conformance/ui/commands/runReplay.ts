@@ -3,11 +3,18 @@
  * under test is attached by a binding or, with --exec, by an adapter process. A failure's `repeat`
  * is the command that reproduces it.
  */
+import { relative } from 'node:path';
 import {
   openAnyBinding,
   type BoundCode,
   type BoundModel,
 } from '../../project/config/bindingFiles.ts';
+import {
+  orWithModelOfTraces,
+  otherModelNote,
+  requireModelOfTraces,
+} from '../../project/config/modelOfTraces.ts';
+import { findCode, type NamedCode } from '../../project/config/namedCode.ts';
 import { specFiles } from '../../project/config/specFiles.ts';
 import { guidedSummary } from '../../report/text/guidedText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
@@ -31,38 +38,72 @@ import { failureProblem } from '../../results/replay/failure.ts';
 import { counterexampleOf } from '../../report/views/problemView.ts';
 
 export async function runReplay(
-  path: string,
+  word: string | undefined,
   flags: ReplayFlags,
   context: CommandEnvironment,
 ): Promise<Outcome> {
-  const { config, exec } = flags;
-  const { signal, cwd: from, modelFlags } = context;
-  const fileOptions = { from, modelFlags, ...(config !== undefined && { cfg: config }) };
+  const { config, trace: traces = [], exec } = flags;
+  const { cwd } = context;
   if (flags.saveTest !== undefined) checkTestFileName(flags.saveTest);
-  if (exec === undefined) {
-    rejectSpecAsBinding(path);
-    return replayOpened(
-      await openAnyBinding(path, { ...fileOptions, timeout: flags.timeout }),
-      flags,
-      context,
-    );
+  if (word === undefined) {
+    const advice = 'Name a binding or a model: bisim replay BINDING, or bisim replay MODEL.';
+    if (config === undefined && traces.length === 0)
+      throw new UsageError('no-binding', 'there is nothing to replay', advice);
+    if (config !== undefined) return replayNamed(config, undefined, flags, context);
+    const { cfg, module } = await requireModelOfTraces(traces, cwd, advice);
+    return exec !== undefined && module !== undefined
+      ? replayNamed(module, cfg, flags, context)
+      : replayNamed(relative(cwd, cfg), undefined, flags, context);
+  }
+  if (config !== undefined) return replayNamed(word, config, flags, context);
+  return orWithModelOfTraces({ word, traces, cwd }, (cfg) =>
+    replayNamed(word, cfg, flags, context),
+  );
+}
+
+async function replayNamed(
+  word: string,
+  config: string | undefined,
+  given: ReplayFlags,
+  context: CommandEnvironment,
+): Promise<Outcome> {
+  const { signal, cwd: from, modelFlags } = context;
+  const code: NamedCode =
+    given.exec === undefined
+      ? await findCode(word, { cfg: config, from })
+      : { path: word, cfg: config, adapter: { command: given.exec, cwd: from } };
+  const { path, cfg, module, row, adapter } = code;
+  const mode = given.mode ?? (given.trace === undefined ? samplingMode(row) : undefined);
+  const flags = {
+    ...given,
+    ...(cfg !== undefined && { config: cfg }),
+    ...(mode && { mode }),
+    ...(adapter && { exec: adapter.command }),
+  };
+  if (adapter === undefined) {
+    const request = { from, modelFlags, cfg, module, timeout: flags.timeout };
+    return replayOpened(await openAnyBinding(path, request), flags, context);
   }
   const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
-  const files = await specFiles({ ...fileOptions, spec: path });
+  const files = await specFiles({
+    from,
+    modelFlags,
+    spec: path,
+    ...(cfg !== undefined && { cfg }),
+  });
   const onOutput = flags.debug
     ? (text: string) => void context.progress.write(terminalLines(text))
     : undefined;
   const { jar, parallel: processes } = flags;
-  return withAdapter(
-    { command: exec, cwd: from, files, processes, jar, signal, onOutput },
-    (boundModel) => replayOpened(boundModel, { ...flags, parallel: 1 }, context),
+  return withAdapter({ ...adapter, files, processes, jar, signal, onOutput }, (boundModel) =>
+    replayOpened(boundModel, { ...flags, parallel: 1 }, context),
   );
 }
 
-function rejectSpecAsBinding(path: string): void {
-  if (!path.endsWith('.tla')) return;
-  const advice = 'Add --exec COMMAND to run an adapter, or give the file that exports a binding.';
-  throw new UsageError('no-binding', `${path} is a spec, not a binding`, advice);
+/** A model that models.json only samples is too large for a state graph. */
+function samplingMode(row: NamedCode['row']): ReplayFlags['mode'] {
+  if (row?.mode === 'simulate') return 'simulate';
+  return row?.mode === 'guided' || row?.mode === 'search' ? 'guided' : undefined;
 }
 
 async function replayOpened(
@@ -104,10 +145,12 @@ async function replayOpened(
       ...codeOrigin,
       seed: report.seed,
     };
+    const note =
+      report.verdict === 'ok' ? '' : await otherModelNote(trace ?? [], report.model, from);
     return {
       exitCode: replayed.exitCode,
       report,
-      text: replayText(report, flags.verbose, replay.warnings),
+      text: note + replayText(report, flags.verbose, replay.warnings),
       ending: replayEnding(report),
       cases: toReportCases(replay, boundModel.path, origin),
       page: buildPage(replay, origin),

@@ -8,6 +8,16 @@ import { basename, dirname, relative, resolve } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { recordedBindingFiles } from '../../project/config/bindingFiles.ts';
+import { modelOfCfg } from '../../project/config/listedModels.ts';
+import { findNamedModel, isSpecName, rejectSecondCfg } from '../../project/config/modelNames.ts';
+import {
+  orWithModelOfTraces,
+  otherModelNote,
+  requireModelOfTraces,
+} from '../../project/config/modelOfTraces.ts';
+import { findCode, withCode, type NamedCode } from '../../project/config/namedCode.ts';
+import { judgeAsListed } from '../../checks/validate/judgeAsListed.ts';
+import { leftToModelsLines } from '../../results/replay/neverEnabled.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { specFiles } from '../../project/config/specFiles.ts';
 import { isFile } from '../../base/io/isFile.ts';
@@ -51,16 +61,43 @@ interface Context {
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
+type Flags = ValidateFlags & { readonly verbose?: boolean };
+
 export async function runValidate(
+  word: string,
+  files: readonly string[],
+  flags: Flags,
+  context: Context,
+): Promise<Outcome> {
+  const { cwd } = context;
+  const run = (name: string, traces: readonly string[], config?: string): Promise<Outcome> =>
+    validateNamed(name, traces, { ...flags, ...(config !== undefined && { config }) }, context);
+  if (/\.(itf|json|jsonl|ndjson)(\.gz)?$/.test(word)) {
+    const traces = [word, ...files];
+    const { config, ...others } = flags;
+    if (config !== undefined) return validateNamed(config, traces, others, context);
+    const advice = 'Name the spec, binding or model first: bisim validate SPEC TRACE.';
+    const { cfg, module } = await requireModelOfTraces(traces, cwd, advice);
+    return module === undefined ? run(cfg, traces) : run(module, traces, cfg);
+  }
+  if (flags.config !== undefined) return run(word, files);
+  return orWithModelOfTraces({ word, traces: files, cwd }, (cfg) => run(word, files, cfg));
+}
+
+async function validateNamed(
   path: string,
   files: readonly string[],
-  flags: ValidateFlags & { readonly verbose?: boolean },
+  flags: Flags,
   context: Context,
 ): Promise<Outcome> {
   const { signal, cwd, progress } = context;
   const { timeout, memory, jar, merge } = flags;
-  const target = await resolveTarget(path, flags, context);
-  const inputs = [path, writtenCfg(target.files.cfg), ...files];
+  const target = await resolveTarget(path, files, flags, context);
+  const inputs = [
+    isFile(resolve(cwd, path)) ? path : target.files.module,
+    writtenCfg(target.files.cfg),
+    ...files,
+  ];
   const options: ValidateOptions = {
     gaps: await readGapPolicy(...inputs.map((each) => dirname(resolve(cwd, each)))),
     merge,
@@ -83,12 +120,17 @@ export async function runValidate(
   };
   const follow = flags.follow === true || files.includes('-');
   const view = { ...flags, ...target, follow, cwd };
-  if (follow) return buildOutcome(await followLog(target, files, options, context), view);
-  const outcome = await validateTraces(target, files, options);
+  const judge = (found: ValidateOutcome): Promise<ValidateOutcome> =>
+    judgeAsListed(found, { target, traces: files, options });
+  if (follow)
+    return buildOutcome(await judge(await followLog(target, files, options, context)), view);
+  const outcome = await judge(await validateTraces(target, files, options));
   // If an interrupted validation has nothing to report, the command runner reports the interruption.
   if (outcome.verdict !== 'violation') signal.throwIfAborted();
   const { exitCode } = signal.aborted ? conclude({ ...outcome, isInterrupted: true }) : outcome;
-  return buildOutcome({ ...outcome, exitCode }, view);
+  const built = buildOutcome({ ...outcome, exitCode }, view);
+  if (outcome.verdict === 'ok') return built;
+  return { ...built, text: (await otherModelNote(files, outcome.cfg, cwd)) + built.text };
 }
 
 /** Validates a log as it grows. Ctrl-C is the usual way to stop, so it still produces a report. */
@@ -110,14 +152,41 @@ async function followLog(
   }
 }
 
+/**
+ * The binding of a named model, if it has one: it says how the program's events differ from the
+ * spec's steps. A trace of states is in the spec's own terms.
+ */
+async function bindingOfModel(
+  cfg: string,
+  traces: readonly string[],
+  { silent, map, format }: ValidateFlags,
+  cwd: string,
+): Promise<BindingLocation | undefined> {
+  const isOfStates = (name: string): boolean =>
+    isFile(name) && holdsStates(traceFormat(String(readHead(name, 4096)), { name, map, format }));
+  if (silent !== undefined || traces.every((file) => isOfStates(resolve(cwd, file))))
+    return undefined;
+  const listed = await modelOfCfg(cfg);
+  const model = listed && (await withCode([listed]))?.models[0];
+  return model?.binding && { path: model.binding.path, cfg, module: model.module };
+}
+
+type BindingLocation = Pick<NamedCode, 'path' | 'cfg' | 'module'>;
+
 async function resolveTarget(
   path: string,
+  traces: readonly string[],
   flags: ValidateFlags,
   { cwd, modelFlags }: Context,
 ): Promise<ValidationTarget> {
   const { config, library, community, silent, maxSilent: silentMax } = flags;
   const cfg = config === undefined ? {} : { cfg: config };
-  if (path.endsWith('.tla')) {
+  const named = await findNamedModel(path, cwd);
+  if (named !== undefined) rejectSecondCfg(path, config);
+  const binding = named
+    ? await bindingOfModel(named.cfg, traces, flags, cwd)
+    : !isSpecName(path, cwd) && (await findCode(path, { cfg: config, from: cwd }));
+  if (!binding) {
     const files = await specFiles({
       spec: path,
       ...cfg,
@@ -130,7 +199,7 @@ async function resolveTarget(
       throw new UsageError('silent', '--max-silent needs --silent', 'Name the silent actions.');
     return { files, ...(silent && { silent }), ...(silentMax && { silentMax }) };
   }
-  const target = await recordedBindingFiles({ path, ...cfg, modelFlags, from: cwd });
+  const target = await recordedBindingFiles({ ...binding, modelFlags, from: cwd });
   if (silent !== undefined) {
     const advice = 'Name them in `silent` of the binding, or give the .tla in its place.';
     throw new UsageError('silent', '--silent is for a spec without a binding', advice);
@@ -179,6 +248,7 @@ function buildOutcome(outcome: ValidateOutcome, view: View): Outcome {
   const lines = [
     ...controlProblems.map(({ summary }) => `problem: ${summary}`),
     ...(verbose || !isRejected ? coverageLines(outcome.coverage) : []),
+    ...leftToModelsLines(outcome.gaps),
     ...(verbose ? statisticsLines(report) : []),
   ];
   const standard = `the spec ${spec}; ${counted(report.events, 'event')}${cached ? ', cached' : ''}`;

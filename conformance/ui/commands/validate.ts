@@ -103,7 +103,7 @@ export const validateCommand = defineCommand({
     'the enabled actions, the false guard and the state differences.',
   positional: argumentList(
     'SPEC TRACE',
-    'Spec (.tla) or binding file, followed by the recordings',
+    'Spec (.tla), binding file, or a model’s listed name or cfg, followed by the recordings. A trace that names its model needs none',
     1,
   ),
   flags,

@@ -25,6 +25,11 @@ export interface FlagModelRequest extends ModelFlags {
   readonly checksProperties?: boolean | undefined;
   /** Whether the command compares code, or a recording of it, with the model. */
   readonly checksCode?: boolean | undefined;
+  /**
+   * The names in the cfg that the command needs the spec to define: all, or only those after `<-`.
+   * If the spec lacks one, the cfg's own root module takes its place. Default: none.
+   */
+  readonly needsNames?: 'all' | 'replacements' | undefined;
   readonly jar?: string | undefined;
   /** Whether the command will translate the PlusCal algorithms. */
   readonly translates?: boolean | undefined;

@@ -100,8 +100,10 @@ export async function runCheck(
       provisional,
     });
     const isCopy = flags.translate === true && !flags.writeTranslation;
+    const isRoot = ({ module }: SpecFiles): boolean =>
+      [spec, `${spec}.tla`].some((path) => resolve(cwd, path) === module);
     return buildCheckOutcome(
-      spec,
+      files.every(isRoot) ? spec : undefined,
       save === undefined ? checks : await saveCounterexamples(checks, { save, cwd }),
       // Omit the files, so that the report does not offer `bisim explore`, which cannot open a
       // translation that exists only in a temporary copy.
@@ -237,7 +239,8 @@ function distributedRun(
 }
 
 export function buildCheckOutcome(
-  spec: string,
+  /** The root module as the user wrote it, if they did. */
+  spec: string | undefined,
   checks: readonly CompletedCheck[],
   files: readonly SpecFiles[] = [],
   /** The findings about the cfgs whose check did not complete. */
@@ -261,7 +264,9 @@ export function buildCheckOutcome(
     ...(checks.length === 1 ? {} : { runs: checks.map((each) => each.run) }),
   };
   const ordered = withFirstFailure(checks, worst);
-  const cases = ordered.map((each) => toReportCase(spec, each, files[checks.indexOf(each)]));
+  const cases = ordered.map((each) =>
+    toReportCase(spec ?? each.run.spec, each, files[checks.indexOf(each)]),
+  );
   return {
     exitCode,
     report,

@@ -37,7 +37,7 @@ import type { Problem } from '../../../results/problem.ts';
 import { modelWarningText } from '../../../results/model/modelWarning.ts';
 import { problemText } from '../../../report/text/problemText.ts';
 import { counterexampleOf } from '../../../report/views/problemView.ts';
-import { writtenCfg } from '../../../project/config/flagModel/store.ts';
+import { writtenCfg, writtenModel } from '../../../project/config/flagModel/store.ts';
 
 export async function runSimulate(
   spec: string,
@@ -67,10 +67,12 @@ async function writeTraceFiles(
   const folder = resolve(cwd, out);
   await ensureOutputFolder(folder);
   const digits = String(result.traces.length).length;
+  const model = writtenModel(cfg);
   const metadata = {
     source: relative(cwd, module),
-    cfg: relative(cwd, cfg),
+    cfg: relative(cwd, model.cfg),
     seed: `${seed}`,
+    ...(model.flags && { modelFlags: JSON.stringify(model.flags) }),
   };
   const written: string[] = [];
   for (const [index, trace] of result.traces.entries()) {

@@ -5,6 +5,7 @@
  * mutant is `outside` if the model's bounds never reach it. A mutant's `by` names the check that
  * killed it, and `inside` the definition that was mutated.
  */
+import { findBinding } from '../../../project/config/namedCode.ts';
 import { bindingFiles } from '../../../project/config/bindingFiles.ts';
 import {
   mutantVerdictText,
@@ -34,8 +35,8 @@ export async function runMutate(
   { signal, cwd: from, environment, progress: sink, modelFlags }: CommandEnvironment,
 ): Promise<Outcome> {
   const { config, jar, max, only = [], seed, cache, timeout } = flags;
-  const cfg = config !== undefined && { cfg: config };
-  const boundModel = await bindingFiles({ path, from, timeout, modelFlags, ...cfg });
+  const named = await findBinding(path, { cfg: config, from });
+  const boundModel = await bindingFiles({ ...named, from, timeout, modelFlags });
   let progress: Progress | undefined;
   // Without --spec or --code, both are mutated.
   const mutatesBoth = flags.spec === flags.code;

@@ -1,0 +1,142 @@
+/**
+ * Finds the model that traces name in their metadata, as `simulate` and `check --save` write it.
+ *
+ * Invariant: a trace may come from anywhere, so it only selects among the models of the current
+ * project. The code that runs for a model is chosen by the user, or by that project's config.
+ */
+import { realpathSync } from 'node:fs';
+import { dirname, relative, resolve, sep } from 'node:path';
+import { z } from 'zod';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { nearestConfig } from '../../base/io/configNames.ts';
+import { isFile } from '../../base/io/isFile.ts';
+import { readHead } from '../../base/io/readHead.ts';
+import { decodeText, detectSpecialEncoding, readDecompressed } from '../../base/io/textEncoding.ts';
+import { shellWord } from '../../base/text/shellWord.ts';
+import { GraphError } from '../../tla/graph/graphError.ts';
+import { SpecError } from '../../tla/spec/specError.ts';
+import { cfgStem } from '../../tla/tlc/cfgText.ts';
+import { projectModels } from './listedModels.ts';
+import { findNamedModel } from './modelNames.ts';
+import { projectRoot } from './specFiles.ts';
+
+const headBytes = 64 * 1024;
+
+const metadataSchema = z.object({
+  cfg: z.string(),
+  source: z.string().optional(),
+  modelFlags: z.string().optional(),
+});
+type Metadata = z.output<typeof metadataSchema>;
+
+const headerSchema = z.union([
+  z.object({ '#meta': metadataSchema }).transform((itf) => itf['#meta']),
+  z.object({ format: z.string(), meta: metadataSchema }).transform(({ meta }) => meta),
+]);
+
+export interface TracedModel {
+  readonly cfg: string;
+  /** Absent if the trace names no root module of the project. */
+  readonly module: string | undefined;
+}
+
+/** Undefined unless all files name the same model of the project, and no flag has changed it. */
+export async function modelOfTraces(
+  files: readonly string[],
+  cwd: string,
+): Promise<TracedModel | undefined> {
+  let first: TracedModel | undefined;
+  for (const file of files) {
+    const metadata = readMetadata(file, cwd);
+    const model = metadata && !metadata.modelFlags ? await ownModel(metadata, cwd) : undefined;
+    first ??= model;
+    if (model === undefined || model.cfg !== first?.cfg) return undefined;
+  }
+  return first;
+}
+
+/** Like `modelOfTraces`, but says why there is none. `advice` says how to name the model. */
+export async function requireModelOfTraces(
+  files: readonly string[],
+  cwd: string,
+  advice: string,
+): Promise<TracedModel> {
+  const model = await modelOfTraces(files, cwd);
+  if (model !== undefined) return model;
+  const refusal = (message: string): UsageError => new UsageError('no-spec', message, advice);
+  for (const file of files) {
+    if (!isFile(resolve(cwd, file)))
+      throw new UsageError('no-file', `there is no trace: ${file}`, 'Correct the path.');
+    const metadata = readMetadata(file, cwd);
+    if (metadata === undefined) throw refusal(`${file} does not name its model`);
+    const { cfg, modelFlags } = metadata;
+    if (modelFlags) throw refusal(`${file} is of ${cfg} with the flags ${modelFlags}`);
+    if ((await ownModel(metadata, cwd)) === undefined)
+      throw refusal(`${file} names ${cfg}, which is not a model of this project`);
+  }
+  throw refusal('the traces name different models, and a run has only one');
+}
+
+/** The reader of the trace reports whatever is wrong with the file. */
+function readMetadata(file: string, cwd: string): Metadata | undefined {
+  const path = resolve(cwd, file);
+  if (!isFile(path)) return undefined;
+  try {
+    // A program's log may be huge, so it is not read whole.
+    const head = readHead(path, headBytes);
+    if (detectSpecialEncoding(head) === undefined && !head.includes('"cfg"')) return undefined;
+    const text = decodeText(readDecompressed(path, file));
+    const isNdjson = /^\s*\{\s*"format"/.test(text);
+    return headerSchema.safeParse(JSON.parse(isNdjson ? text.split('\n', 1)[0]! : text)).data;
+  } catch {
+    return undefined;
+  }
+}
+
+async function ownModel({ cfg, source }: Metadata, cwd: string): Promise<TracedModel | undefined> {
+  const path = /\.(cfg|tla)$/.test(cfg) ? ownFile(cfg, cwd) : undefined;
+  if (path !== undefined)
+    return { cfg: path, module: source?.endsWith('.tla') ? ownFile(source, cwd) : undefined };
+  // The paths are relative to the folder in which the trace was written, which may be another.
+  return (await projectModels(cwd)).find(({ name }) => name === cfgStem(cfg));
+}
+
+/** Opening a file of another project, even of a nested one, would run that project's config. */
+function ownFile(name: string, cwd: string): string | undefined {
+  const path = resolve(cwd, name);
+  if (!isFile(path)) return undefined;
+  const config = nearestConfig(cwd);
+  const root = realpathSync(config === undefined ? projectRoot(cwd) : dirname(config));
+  const isInside = realpathSync(path).startsWith(root.endsWith(sep) ? root : root + sep);
+  return isInside && nearestConfig(dirname(path)) === config ? path : undefined;
+}
+
+/**
+ * Runs a command on `word` that has no `--config`. The default cfg of a spec or binding comes first,
+ * so that metadata cannot turn a failure into a pass. Only if that is refused do the traces decide.
+ */
+export async function orWithModelOfTraces<T>(
+  { word, traces, cwd }: { word: string; traces: readonly string[]; cwd: string },
+  run: (cfg: string | undefined) => Promise<T>,
+): Promise<T> {
+  try {
+    return await run(undefined);
+  } catch (error) {
+    const isRefusal = [UsageError, SpecError, GraphError].some((kind) => error instanceof kind);
+    const model = isRefusal ? await modelOfTraces(traces, cwd) : undefined;
+    if (model === undefined || (await findNamedModel(word, cwd)) !== undefined) throw error;
+    return run(relative(cwd, model.cfg));
+  }
+}
+
+/** For a run that has not passed: a line that says so if the traces are of another model than `used`. */
+export async function otherModelNote(
+  traces: readonly string[],
+  used: string,
+  cwd: string,
+): Promise<string> {
+  const model = await modelOfTraces(traces, cwd);
+  if (model === undefined || cfgStem(model.cfg) === used) return '';
+  const cfg = shellWord(relative(cwd, model.cfg));
+  return `note: the model is ${used}, but the trace was written for ${cfg}\n`;
+}
