@@ -64,11 +64,8 @@ export function isSpecName(word: string, from: string): boolean {
 
 /** A listed proof has an invariant, lemmas and imports, which only `verify` reads. */
 async function rejectProof(word: string, from: string): Promise<void> {
-  const proof = (await projectProofs(from)).find(({ name }) => name === word);
-  if (proof === undefined) return;
-  const tier =
-    proof.tier === 'first' ? '' : ` --tier ${proof.tier === 'long' ? 'long' : 'default'}`;
-  const advice = `Run bisim verify --only ${shellWord(word)}${tier}`;
+  if (!(await projectProofs(from)).some(({ name }) => name === word)) return;
+  const advice = `Run bisim verify --only ${shellWord(word)}`;
   throw new UsageError('no-file', `${word} is a proof of models.json, not a model`, advice);
 }
 

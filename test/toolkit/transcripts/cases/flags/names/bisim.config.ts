@@ -1,0 +1,1 @@
+export default { gaps: { strict: true }, rooms: [{ specs: 'specs', binding: 'dial.ts' }] };

@@ -1,0 +1,5 @@
+---- MODULE MCDial ----
+EXTENDS Dial
+Two == 2
+BelowTwo == x < 2
+====
