@@ -68,7 +68,8 @@ export async function requireModelOfTraces(
     if (!isFile(resolve(cwd, file)))
       throw new UsageError('no-file', `there is no trace: ${file}`, 'Correct the path.');
     const metadata = readMetadata(file, cwd);
-    if (metadata === undefined) throw refusal(`${file} does not name its model`);
+    if (metadata === undefined)
+      throw refusal(`${file} does not name its model, and so needs a spec or binding`);
     const { cfg, modelFlags } = metadata;
     if (modelFlags) throw refusal(`${file} is of ${cfg} with the flags ${modelFlags}`);
     if ((await ownModel(metadata, cwd)) === undefined)

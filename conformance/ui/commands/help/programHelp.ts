@@ -96,7 +96,7 @@ export const programHelp: ProgramHelp = {
         page: 'docs/bisim/reference/binding.md',
       },
       replay: {
-        usage: ['BINDING [FLAGS]', 'SPEC --exec COMMAND [FLAGS]'],
+        usage: ['BINDING [FLAGS]', 'MODEL [FLAGS]', 'SPEC --exec COMMAND [FLAGS]'],
         examples: [
           [
             'Test TypeScript code, and save any failing trace',
