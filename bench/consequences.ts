@@ -7,7 +7,7 @@
  *
  * Usage: npm run bench -- consequences [--only REGEXP]
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -53,6 +53,8 @@ const { replay } = await load<typeof replays>('checks/replay/replay');
 const { replaySettings } = await load<typeof shards>('checks/replay/shards/shard');
 const transpiled = cacheFolder('transpiled');
 const project = await loadProject(await loadConfig(findConfig(root), transpiled), transpiled);
+const temporaryRoot = mkdtempSync(join(tmpdir(), 'bisim-consequences-'));
+process.on('exit', () => rmSync(temporaryRoot, { recursive: true, force: true }));
 const { signal } = new AbortController();
 const settings = { timeoutMs: 600_000, memoryMb: 2048, cache: cacheFolder('results'), signal };
 
@@ -69,7 +71,7 @@ const hasFinding = (found?: Consequences): boolean =>
 function loadMutated({ row }: Mutant, { binding }: Model): Promise<bindings.AnyBinding> {
   const { file, mutated } = patchedFile(row, root);
   const replacements = new Map([[file, mutated]]);
-  const copy = { root, temporaryRoot: tmpdir(), closure: binding!.closure, replacements };
+  const copy = { root, temporaryRoot, closure: binding!.closure, replacements };
   return withStagedCode(
     copy,
     async ({ entry }) => (await loadAnyBinding(entry, transpiled)) as bindings.AnyBinding,

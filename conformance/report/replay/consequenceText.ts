@@ -26,6 +26,13 @@ const indented = (lines: readonly string[]): string[] => lines.map((line) => lin
 export const violationSummary = ({ properties }: ViolatingPath): string =>
   `the code violates ${listOf(properties, namesMax)}`;
 
+function locatedSummary(violation: ViolatingPath): string {
+  const properties = violation.locations.map(
+    ({ file, line }, i) => `${violation.properties[i]} (${file}:${line})`,
+  );
+  return violationSummary({ ...violation, properties });
+}
+
 export const historySummary = 'clients can see a history that is not linearizable';
 
 export function consequenceLines(failure: ReplayFailure): string[] {
@@ -34,8 +41,8 @@ export function consequenceLines(failure: ReplayFailure): string[] {
   const { violations, history, skipped } = consequences;
   const violationLines = (violation: ViolatingPath): string[] =>
     isPathOf(failure, violation)
-      ? [`${violationSummary(violation)}, at step ${violation.path.length + 1} above`]
-      : [`${violationSummary(violation)}:`, ...codePathLines(violation, true)];
+      ? [`${locatedSummary(violation)}, at step ${violation.path.length + 1} above`]
+      : [`${locatedSummary(violation)}:`, ...codePathLines(violation, true)];
   return [
     'consequences, from a search of the code alone:',
     ...indented([

@@ -6,7 +6,7 @@ import type { Infer } from '../schemas/fields.ts';
 export type ReportedConsequences = Infer<typeof consequencesSchema>;
 export type ViolatingPath = ReportedConsequences['violations'][number];
 export type IllegalHistory = NonNullable<ReportedConsequences['history']>;
-export type CodePath = Omit<ViolatingPath, 'properties'>;
+export type CodePath = Omit<ViolatingPath, 'properties' | 'locations'>;
 export type SearchExtent = NonNullable<ReportedConsequences['historySearch']>;
 export type Skip = ReportedConsequences['skipped'][number];
 

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { Operation } from '../../project/binding/operation.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
-import { count, namedValue, values, type FieldsOf } from './fields.ts';
+import { count, location, namedValue, values, type FieldsOf } from './fields.ts';
 import { operationSchema } from './operation.ts';
 
 export const partSchema = z.object({
@@ -67,7 +67,13 @@ export const consequencesSchema = z.object({
    * A shortest path to a violation. If that violates only a type invariant, a path to another
    * violation may follow.
    */
-  violations: z.array(codePath.extend({ properties: z.array(z.string()) })),
+  violations: z.array(
+    codePath.extend({
+      properties: z.array(z.string()),
+      /** Where the formula of each is. */
+      locations: z.array(location),
+    }),
+  ),
   /** A shortest path whose history is not linearizable. Times are the numbers of events. */
   history: codePath
     .extend({

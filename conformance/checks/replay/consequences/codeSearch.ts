@@ -20,6 +20,7 @@ import { seal } from '../pure/seal.ts';
 import type { ClientHistory } from './clientHistory.ts';
 import type { Arrival } from './codePath.ts';
 import { firstLineOf, type Formulas } from './formulas.ts';
+import { catchingStrayErrors, withoutExit } from './containment.ts';
 
 /** About five seconds on triad's Paxos. The deepest finding among its seeded mutants needs nearly as many. */
 const statesMax = 10_000;
@@ -27,9 +28,10 @@ const statesMax = 10_000;
 const historyEventsMax = 48;
 /** These only guard against slow or blocking code. The result says when one has ended the search. */
 const searchMsMax = 60_000;
-const batchMsMax = 5_000;
-/** Guarding against blocking code costs more than a state, so it covers several. */
+const stateMsMax = 5_000;
+/** Guarding against blocking code costs more than a state, so it covers several quick ones. */
 const statesPerBatch = 16;
+const batchMsMax = 50;
 
 export interface Visit extends Arrival {
   /** Dropped once the visit is expanded. */
@@ -85,7 +87,12 @@ export class CodeSearch {
 
   async run(controls: SearchControls): Promise<SearchOutcome> {
     try {
-      return this.#outcome(await this.#search(controls));
+      return this.#outcome(
+        await catchingStrayErrors(
+          (signal) => this.#search({ ...controls, signal }),
+          controls.signal,
+        ),
+      );
     } catch (error) {
       return { ...this.#outcome('stopped'), stopped: firstLineOf(error) };
     }
@@ -101,16 +108,15 @@ export class CodeSearch {
     const deadlineMs = performance.now() + searchMsMax;
     for (const visit of this.#guarded(() => this.#initialVisits())) this.#judge(visit);
     while (this.#expandedCount < this.#queue.length && !this.#goal.isReached) {
-      if (signal.aborted) throw new Error('the run was stopped');
+      signal.throwIfAborted();
       if (performance.now() > deadlineMs)
         throw new TimeLimitError(`it took more than ${searchMsMax / 1000} s`);
-      const batch = this.#queue.slice(this.#expandedCount, this.#expandedCount + statesPerBatch);
-      const successors = this.#guarded(() => batch.map((each) => this.#expand(each)));
-      for (const [i, { history }] of batch.entries()) {
+      for (const successors of this.#guarded(() => this.#expandBatch())) {
+        const { history } = this.#queue[this.#expandedCount]!;
         const isSpent =
           this.#seen.size >= statesMax || (history?.events.length ?? 0) >= historyEventsMax;
         if (isSpent) return this.#goal.isReached ? 'found' : 'budget';
-        for (const visit of successors[i]!) this.#judge(visit);
+        for (const visit of successors) this.#judge(visit);
         this.#expandedCount += 1;
       }
       onStates?.(this.#seen.size);
@@ -123,8 +129,22 @@ export class CodeSearch {
   /** The engine must not run in here: an interruption could corrupt the values that its thread shares. */
   #guarded<T>(work: () => T): T {
     const blocked = (): Error =>
-      new TimeLimitError(`the code blocked for ${batchMsMax / 1000} s, in ${this.#activity}`);
-    return runWithin(batchMsMax, work, blocked);
+      new TimeLimitError(
+        `the calls in one state took over ${stateMsMax / 1000} s, and were stopped in ${this.#activity}`,
+      );
+    return withoutExit(() => runWithin(stateMsMax + batchMsMax, work, blocked));
+  }
+
+  /** Returns the successors of each of the next few visits of the queue. */
+  #expandBatch(): Visit[][] {
+    const endMs = performance.now() + batchMsMax;
+    const batch: Visit[][] = [];
+    const start = this.#expandedCount;
+    for (const visit of this.#queue.slice(start, start + statesPerBatch)) {
+      batch.push(this.#expand(visit));
+      if (performance.now() > endMs) break;
+    }
+    return batch;
   }
 
   #initialVisits(): Visit[] {

@@ -18,6 +18,8 @@ import {
 } from '../../../tla/engine/entry/values.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { readEffectiveCfg } from '../../../tla/spec/effectiveCfg.ts';
+import { spanLocation } from '../../../tla/spec/syntax.ts';
+import type { TlcLocation } from '../../../tla/tlc/result.ts';
 import type { ShardJob } from '../shards/shard.ts';
 import { errorOf } from '../thrownError.ts';
 import { modelSource } from '../uncheckedProperties.ts';
@@ -35,6 +37,8 @@ export interface Formulas {
   /** The invariants and action properties that can be evaluated. */
   readonly checked: readonly string[];
   readonly skipped: readonly Skip[];
+  /** Where the formula of one of the `checked` is. */
+  locationOf(name: string): TlcLocation;
   /**
    * Returns the `wanted` properties that the step violates, and whether the cfg's constraints let a
    * search go on from it. A state that is not new has been judged before, so only the step counts.
@@ -74,7 +78,10 @@ export async function loadFormulas(
 
 function withoutFormulas(skipped: readonly Skip[]): Formulas {
   const judgement = { violated: [], isStateAllowed: true, isStepAllowed: true };
-  return { checked: [], skipped, judge: () => judgement };
+  const locationOf = (name: string): never => {
+    throw new Error(`${name} was not checked`);
+  };
+  return { checked: [], skipped, locationOf, judge: () => judgement };
 }
 
 export const firstLineOf = (error: unknown): string => errorOf(error).message.split('\n', 1)[0]!;
@@ -114,6 +121,10 @@ class CompiledFormulas implements Formulas {
       names: entries.map(([name]) => name),
       reason,
     }));
+  }
+
+  locationOf(name: string): TlcLocation {
+    return spanLocation(this.#properties.find((each) => each.name === name)!.span);
   }
 
   judge({ before, after }: RowStep, isNew: boolean, wanted: ReadonlySet<string>): Judgement {

@@ -55,6 +55,7 @@ export async function searchConsequences(
     skipped: [...formulas.skipped, ...skippedActions(binding, outcomes)],
     violations: property.found.map(({ visit, properties }) => ({
       properties,
+      locations: properties.map((name) => formulas.locationOf(name)),
       ...describePath(context, visit),
     })),
     ...(history.found && (await describeHistory(context, history.found))),

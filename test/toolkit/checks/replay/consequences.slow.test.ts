@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { CodePath } from '../../../../conformance/results/replay/consequences.ts';
 import { replayReportSchema } from '../../../../conformance/results/schemas/replayReport.ts';
@@ -98,7 +99,7 @@ describe.skipIf(!hasJava)('the search of the code alone (needs Java)', () => {
     const { consequences, text } = await replay(bindingOf(keepsCache, history));
     expect(consequences.violations).toMatchObject([{ properties: ['FreshInv'], divergesAt: 3 }]);
     expect(labelsOf(consequences.history!)).toEqual(['Fill', 'Write', 'Read']);
-    expect(text).toContain('the code violates FreshInv, at step 3 above');
+    expect(text).toContain('the code violates FreshInv (Cache.tla:11), at step 3 above');
     expect(text).toContain('3. Write  <- the model does not allow this');
     expect(text).toContain('    writer  |-- put "n" 1 --|\n    reader  ');
     expect(text).toMatch(/reader {20}\|-- get "n" = null --\|/);
@@ -172,8 +173,25 @@ describe.skipIf(!hasJava)('the search of the code alone (needs Java)', () => {
     const { failures, consequences } = await replay(binding);
     expect(failures[0]!.action).toBe('Write');
     expect(consequences.violations).toHaveLength(1);
-    expect(consequences.stopped).toBe('the code blocked for 5 s, in Read');
+    expect(consequences.stopped).toBe(
+      'the calls in one state took over 5 s, and were stopped in Read',
+    );
   });
+
+  it.each(['process.exit(0);', "void Promise.reject(new Error('stale'));"])(
+    "keeps the failure of a value, in its caller's process, despite %s",
+    async (statement) => {
+      const library = pathToFileURL(
+        join(import.meta.dirname, '../../../../dist/conformance/index.js'),
+      );
+      const script = `import { replayBinding } from '${library.href}';
+        ${bindingOf(whenStale(statement), history)}
+        console.log((await replayBinding(cache)).report.verdict);`;
+      project.write({ 'main.js': script });
+      const options = { cwd: project.root, env: { BISIM_CACHE: project.cache } };
+      expect((await execa(process.execPath, ['main.js'], options)).stdout).toBe('violation');
+    },
+  );
 
   it('adds nothing to the coverage of the code', async () => {
     project.write({ 'stale.ts': 'export function onStale() {\n  return 1;\n}\n' });
