@@ -250,7 +250,7 @@ export class EngineValidator {
       const options = { stepsMax: corruptedStepsMax + events.length };
       const result = await catchUndecided(this.#match(trace, events, options, requirements));
       if (!(result instanceof Error) && result.verdict === 'rejected')
-        gaps.push(gapAt(Math.max(0, result.matched)));
+        gaps.push(gapAt(Math.max(0, result.matched), hasStartState(result)));
     }
     return gaps;
   }

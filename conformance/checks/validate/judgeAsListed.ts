@@ -1,5 +1,5 @@
 /**
- * Judges the validation of a listed model as a part of its project. It can only turn an inconclusive
+ * Judges the validation of a listed model's own traces as a part of its project. It can only turn an inconclusive
  * result into a pass, so a passing validation does none of this work.
  */
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
@@ -31,16 +31,17 @@ export async function judgeAsListed(
   if (outcome.verdict !== 'unknown' || !isDecided || signal.aborted) return outcome;
   const listed = await modelOfCfg(files.cfg);
   if (listed?.module !== files.module) return outcome;
-  // The model's own traces come from no program, so no code is left untested by what they omit.
-  const isOwn = (await modelOfTraces(traces, from))?.cfg === files.cfg;
+  // The model's own traces come from no program, so no code is left untested by what they omit. Nothing
+  // ties a program's recordings to the code that other models replay.
+  if ((await modelOfTraces(traces, from))?.cfg !== files.cfg) return outcome;
   const standIns = (models: readonly ListedModel[]): Promise<readonly ListedModel[]> =>
-    Promise.resolve(models.filter(({ cfg, row }) => isOwn || (row.replay && cfg !== files.cfg)));
+    Promise.resolve(models);
   const { timeoutMs, memoryMb } = limitsOf(target, options);
   const { leaveToListedModels } = await import('../modelCheck/takenElsewhere.ts');
   const cache = cacheFolder('results');
   const settings = { timeoutMs, memoryMb, signal, cache, seed: 1, jar: options.jar?.jar };
   const left = await leaveToListedModels(outcome, { files, settings, standIns });
-  const gaps = isOwn && mustPassInFull(listed.row) ? left.map(acceptLastStep) : left;
+  const gaps = mustPassInFull(listed.row) ? left.map(acceptLastStep) : left;
   const { verdict, ...conclusion } = concludeAgain(
     { claims: outcome.claims, gaps },
     outcome.strict,

@@ -17,7 +17,7 @@ interface Reading {
   /** What the states and steps must satisfy, in place of the cfg's properties. */
   readonly requirements?: readonly Requirement[];
   /** `index` is that of the first event that does not match. */
-  readonly gapAt: (index: number) => Gap;
+  readonly gapAt: (index: number, isStartAllowed: boolean) => Gap;
 }
 
 export function stricterReadings(plan: TracePlan, trace: PlannedTrace): Reading[] {
@@ -75,13 +75,13 @@ function withinConstraints(
   const requirements = required.map((each): Requirement =>
     cfg.actionConstraints.includes(each.name) ? { ...each, kind: 'step' } : each,
   );
-  const gapAt = (index: number): Gap => {
+  const gapAt = (index: number, isStartAllowed: boolean): Gap => {
     const { file, line, actions } = events[index]!.event;
     const isOneStep =
       rules.silent.length === 0 &&
       actions.length === 1 &&
       !Object.hasOwn(rules.composed, actions[0]!);
-    const isLastStep = isOneStep && index > 0 && index === trace.events.length - 1;
+    const isLastStep = isOneStep && isStartAllowed && index === trace.events.length - 1;
     const text = `${file}:${line}: the run violates the constraint ${names.join(' or ')}, which is not required of runs`;
     const next =
       'Widen the constraint to include this run. If runs must satisfy it, list it as an INVARIANT or a PROPERTY too.';

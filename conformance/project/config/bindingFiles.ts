@@ -190,7 +190,8 @@ export function modelFiles(
     spec: request.module ?? (cfg && moduleNamedByCfg(cfg)) ?? spec,
     libraries,
     from: request.from,
-    modelFlags: request.modelFlags,
+    // The library has no flags, but must find the same root module as the commands.
+    modelFlags: request.modelFlags ?? (cfg === undefined ? undefined : { needsNames: 'all' }),
     ...(cfg !== undefined && { cfg }),
   });
 }

@@ -5,7 +5,7 @@
  * project. The code that runs for a model is chosen by the user, or by that project's config.
  */
 import { realpathSync } from 'node:fs';
-import { dirname, relative, resolve, sep } from 'node:path';
+import { basename, dirname, relative, resolve, sep } from 'node:path';
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { nearestConfig } from '../../base/io/configNames.ts';
@@ -13,11 +13,9 @@ import { isFile } from '../../base/io/isFile.ts';
 import { readHead } from '../../base/io/readHead.ts';
 import { decodeText, detectSpecialEncoding, readDecompressed } from '../../base/io/textEncoding.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
-import { GraphError } from '../../tla/graph/graphError.ts';
-import { SpecError } from '../../tla/spec/specError.ts';
 import { cfgStem } from '../../tla/tlc/cfgText.ts';
 import { projectModels } from './listedModels.ts';
-import { findNamedModel } from './modelNames.ts';
+import { ModelChoiceError } from './modelNames.ts';
 import { projectRoot } from './specFiles.ts';
 
 const headBytes = 64 * 1024;
@@ -39,6 +37,10 @@ export interface TracedModel {
   /** Absent if the trace names no root module of the project. */
   readonly module: string | undefined;
 }
+
+/** Tells a trace among a command's arguments from a spec, a binding or a model. */
+export const isTraceName = (word: string): boolean =>
+  /\.(itf|json|jsonl|ndjson)(\.gz)?$/.test(word);
 
 /** Undefined unless all files name the same model of the project, and no flag has changed it. */
 export async function modelOfTraces(
@@ -99,7 +101,9 @@ async function ownModel({ cfg, source }: Metadata, cwd: string): Promise<TracedM
   if (path !== undefined)
     return { cfg: path, module: source?.endsWith('.tla') ? ownFile(source, cwd) : undefined };
   // The paths are relative to the folder in which the trace was written, which may be another.
-  return (await projectModels(cwd)).find(({ name }) => name === cfgStem(cfg));
+  return (await projectModels(cwd)).find(
+    ({ name, module }) => name === cfgStem(cfg) && basename(module) === basename(source ?? module),
+  );
 }
 
 /** Opening a file of another project, even of a nested one, would run that project's config. */
@@ -113,20 +117,23 @@ function ownFile(name: string, cwd: string): string | undefined {
 }
 
 /**
- * Runs a command on `word` that has no `--config`. The default cfg of a spec or binding comes first,
- * so that metadata cannot turn a failure into a pass. Only if that is refused do the traces decide.
+ * Runs a command on `word` that has no `--config`. The traces decide only if the user would otherwise have
+ * to choose among several models. So their metadata never replaces a default cfg, even one with a mistake.
  */
 export async function orWithModelOfTraces<T>(
   { word, traces, cwd }: { word: string; traces: readonly string[]; cwd: string },
-  run: (cfg: string | undefined) => Promise<T>,
+  run: (word: string, cfg: string | undefined) => Promise<T>,
 ): Promise<T> {
   try {
-    return await run(undefined);
+    return await run(word, undefined);
   } catch (error) {
-    const isRefusal = [UsageError, SpecError, GraphError].some((kind) => error instanceof kind);
-    const model = isRefusal ? await modelOfTraces(traces, cwd) : undefined;
-    if (model === undefined || (await findNamedModel(word, cwd)) !== undefined) throw error;
-    return run(relative(cwd, model.cfg));
+    if (!(error instanceof ModelChoiceError) || error.code !== 'which-cfg') throw error;
+    const model = await modelOfTraces(traces, cwd);
+    if (model === undefined) throw error;
+    const cfg = relative(cwd, model.cfg);
+    if (error.word === undefined) return run(word, cfg);
+    if (error.candidates.some((each) => each.cfg === model.cfg)) return run(cfg, undefined);
+    throw error;
   }
 }
 

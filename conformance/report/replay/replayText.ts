@@ -53,9 +53,14 @@ export function replayEnding(report: ReplayReport): Ending {
   const canSave = failure?.steps !== undefined && failure.kind !== 'model' && !savedTest;
   const saving =
     '\n  To keep the failure, add --save-test FILE.test.ts (Vitest) or --save FOLDER (a trace).';
+  // Replay takes a trace's states for the model's, without asking the spec.
+  const doubt =
+    report.mode === 'trace' && failure?.kind === 'missing'
+      ? '\n  If the trace itself may be wrong, check it against the spec with bisim validate.'
+      : '';
   return {
     summary: `${subject}: ${problem}${more}`,
-    next: (failure?.next?.[0] ?? selfTestAdvice) + (canSave ? saving : ''),
+    next: (failure?.next?.[0] ?? selfTestAdvice) + doubt + (canSave ? saving : ''),
     repeat: failure?.repeat,
   };
 }

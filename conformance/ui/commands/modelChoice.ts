@@ -1,6 +1,7 @@
 /** Shows a choice among models as a table, with the user's command completed for one of them. */
 import { basename, relative } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { withLauncher } from '../../base/io/launcher.ts';
 import { formatInteger } from '../../base/text/quantities.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { isReplayed, mustPassInFull } from '../../project/config/listedModels.ts';
@@ -28,7 +29,7 @@ export function withChoiceTable(error: unknown, args: readonly string[], cwd: st
     word === undefined
       ? args.toSpliced(endOfFlags(args), 0, '--config', relative(cwd, cfg))
       : withName(args, word, cfgStem(cfg));
-  const command = ['bisim', ...words].map(shellWord).join(' ');
+  const command = withLauncher(['bisim', ...words].map(shellWord).join(' '), process.env);
   return new UsageError(
     code,
     [`${heading}:`, ...table].join('\n'),

@@ -10,6 +10,7 @@ import {
   type BoundModel,
 } from '../../project/config/bindingFiles.ts';
 import {
+  isTraceName,
   orWithModelOfTraces,
   otherModelNote,
   requireModelOfTraces,
@@ -26,6 +27,10 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { relativeToCwd } from '../../checks/replay/concludeReplay.ts';
 import { replayEnding, replayText } from '../../report/replay/replayText.ts';
 import { causesFirst, groupByCause } from '../../results/replay/causes.ts';
+import { replayWarning } from '../../checks/replay/findings.ts';
+import { firstModelFlag } from '../../project/config/flagModel/modelFlags.ts';
+import type { ListedModel } from '../../project/config/listedModels.ts';
+import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { replayBoundModel } from '../../checks/replay/replayBinding.ts';
 import { originOf, type FailureOrigin } from '../../results/failureOrigin.ts';
 import type { CommandEnvironment } from './command.ts';
@@ -37,7 +42,27 @@ import { replayJson } from '../../report/replay/replayJson.ts';
 import { failureProblem } from '../../results/replay/failure.ts';
 import { counterexampleOf } from '../../report/views/problemView.ts';
 
+interface OpenedFlags extends ReplayFlags {
+  /** Whether `verify` also checks the histories of this listed model. */
+  readonly leavesHistories?: boolean;
+}
+
+/** A shell expands `--trace *.json` to one flag and further arguments. */
 export async function runReplay(
+  words: readonly string[],
+  flags: ReplayFlags,
+  context: CommandEnvironment,
+): Promise<Outcome> {
+  const [word, second] = words.filter((each) => !isTraceName(each));
+  if (second !== undefined) {
+    const advice = 'Name one binding or model. Give a trace of any other name with --trace.';
+    throw new UsageError('arguments', `${word} and ${second} cannot be replayed together`, advice);
+  }
+  const trace = [...(flags.trace ?? []), ...words.filter(isTraceName)];
+  return replayOne(word, trace.length > 0 ? { ...flags, trace } : flags, context);
+}
+
+async function replayOne(
   word: string | undefined,
   flags: ReplayFlags,
   context: CommandEnvironment,
@@ -56,8 +81,8 @@ export async function runReplay(
       : replayNamed(relative(cwd, cfg), undefined, flags, context);
   }
   if (config !== undefined) return replayNamed(word, config, flags, context);
-  return orWithModelOfTraces({ word, traces, cwd }, (cfg) =>
-    replayNamed(word, cfg, flags, context),
+  return orWithModelOfTraces({ word, traces, cwd }, (name, cfg) =>
+    replayNamed(name, cfg, flags, context),
   );
 }
 
@@ -74,8 +99,13 @@ async function replayNamed(
       : { path: word, cfg: config, adapter: { command: given.exec, cwd: from } };
   const { path, cfg, module, row, adapter } = code;
   const mode = given.mode ?? (given.trace === undefined ? samplingMode(row) : undefined);
-  const flags = {
+  const isWhole =
+    given.mode === undefined && given.trace === undefined && given.shard === undefined;
+  const listed = isWhole && firstModelFlag(modelFlags) === undefined ? row : undefined;
+  const flags: OpenedFlags = {
     ...given,
+    ...(listed?.reach && { reach: [...new Set([...listed.reach, ...(given.reach ?? [])])] }),
+    ...(listed !== undefined && checksHistories(listed) && { leavesHistories: true }),
     ...(cfg !== undefined && { config: cfg }),
     ...(mode && { mode }),
     ...(adapter && { exec: adapter.command }),
@@ -100,6 +130,9 @@ async function replayNamed(
   );
 }
 
+const checksHistories = ({ tours, mode }: ListedModel['row']): boolean =>
+  tours || mode === 'simulate';
+
 /** A model that models.json only samples is too large for a state graph. */
 function samplingMode(row: NamedCode['row']): ReplayFlags['mode'] {
   if (row?.mode === 'simulate') return 'simulate';
@@ -108,10 +141,10 @@ function samplingMode(row: NamedCode['row']): ReplayFlags['mode'] {
 
 async function replayOpened(
   boundModel: BoundModel | BoundCode,
-  flags: ReplayFlags,
+  flags: OpenedFlags,
   context: CommandEnvironment,
 ): Promise<Outcome> {
-  const { trace, timeout, memory, budget, saveTest: testFile, ...rest } = flags;
+  const { trace, timeout, memory, budget, saveTest: testFile, leavesHistories, ...rest } = flags;
   const { signal, cwd: from, environment } = context;
   const progress = makeProgress({ sink: context.progress, environment, total: 1 });
   const task = `replay of ${boundModel.binding.name}`;
@@ -128,10 +161,11 @@ async function replayOpened(
       onDetail: (text) => progress.detail(task, text),
       onWarning: (text) => progress.note(text),
     });
+    const judged = leavesHistories ? withHistoriesWarning(replayed.report) : replayed.report;
     const replay =
       testFile === undefined
-        ? replayed.report
-        : await saveTest(replayed.report, {
+        ? judged
+        : await saveTest(judged, {
             file: testFile,
             cwd: from,
             bound: boundModel,
@@ -158,6 +192,12 @@ async function replayOpened(
   } finally {
     progress.end();
   }
+}
+
+function withHistoriesWarning(replay: ConcludedReplay): ConcludedReplay {
+  if (replay.verdict !== 'ok') return replay;
+  const text = `the histories of this model were not checked for linearizability; ${verifyOnlyCommand(replay.model)} does that`;
+  return { ...replay, warnings: [...replay.warnings, replayWarning(text)] };
 }
 
 /** A case for each failure, starting with the one that the terminal shows first, or else one case. */

@@ -11,6 +11,7 @@ import { recordedBindingFiles } from '../../project/config/bindingFiles.ts';
 import { modelOfCfg } from '../../project/config/listedModels.ts';
 import { findNamedModel, isSpecName, rejectSecondCfg } from '../../project/config/modelNames.ts';
 import {
+  isTraceName,
   orWithModelOfTraces,
   otherModelNote,
   requireModelOfTraces,
@@ -72,7 +73,7 @@ export async function runValidate(
   const { cwd } = context;
   const run = (name: string, traces: readonly string[], config?: string): Promise<Outcome> =>
     validateNamed(name, traces, { ...flags, ...(config !== undefined && { config }) }, context);
-  if (/\.(itf|json|jsonl|ndjson)(\.gz)?$/.test(word)) {
+  if (isTraceName(word)) {
     const traces = [word, ...files];
     const { config, ...others } = flags;
     if (config !== undefined) return validateNamed(config, traces, others, context);
@@ -81,7 +82,7 @@ export async function runValidate(
     return module === undefined ? run(cfg, traces) : run(module, traces, cfg);
   }
   if (flags.config !== undefined) return run(word, files);
-  return orWithModelOfTraces({ word, traces: files, cwd }, (cfg) => run(word, files, cfg));
+  return orWithModelOfTraces({ word, traces: files, cwd }, (name, cfg) => run(name, files, cfg));
 }
 
 async function validateNamed(

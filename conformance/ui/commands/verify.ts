@@ -42,7 +42,7 @@ const flags = {
   config: projectConfig,
   only: withDetails(
     text('TEXT', 'Run only the checks whose name or spec directory contains this text'),
-    'It selects models, proofs, combinations, harnesses and clusters, with their mutants. Selecting nothing is an error',
+    'It selects models, proofs, combinations, harnesses and clusters, with their mutants. A cfg stands for its model’s name. Selecting nothing is an error',
   ),
   bail: withDetails(
     toggle('Stop at the first failure, and say which tasks did not finish', false),

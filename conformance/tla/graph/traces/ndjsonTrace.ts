@@ -54,6 +54,9 @@ export function readNdjsonTrace(text: string, options: ReadTraceOptions = {}): N
     return throwTraceError(
       options.file,
       `it holds ${extraTraces.length + 1} traces; one was expected`,
+      trace && {
+        next: 'Give each trace in a file of its own, as bisim simulate --out FOLDER writes them.',
+      },
     );
   }
   return trace;

@@ -2,6 +2,7 @@
  * Implements `bisim verify`. With --json it prints one object in the verify report's schema, even
  * if nothing could be run.
  */
+import { cfgStem } from '../../../tla/tlc/cfgText.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
 import { verifyOutcome } from '../../../report/outcomes/verifyOutcome.ts';
@@ -66,7 +67,7 @@ function verifyWith(flags: VerifyFlags, context: CommandContext): Promise<Verifi
     secondOpinion: flags.secondOpinion,
     engineTimeoutMs: flags.engineTimeout && flags.engineTimeout * 1000,
     ...(config === undefined ? {} : { config }),
-    ...(only === undefined ? {} : { only }),
+    ...(only === undefined ? {} : { only: only.endsWith('.cfg') ? cfgStem(only) : only }),
     ...(jar === undefined ? {} : { jar }),
   };
   return verifyProject(request, progressPrinter({ sink, environment }));
