@@ -8,6 +8,7 @@ import { deferredIf } from '../tier.ts';
 import { hasJava, testJar } from '../toolkit/tlcPresent.ts';
 
 const repository = resolve(import.meta.dirname, '../..');
+const cli = join(repository, 'dist/conformance/cli.js');
 const blocks = /^```sh test=test\/repository\/usersCommands\S+\n([^]*?)^```/gm;
 
 function commandsOf(page: string): string[] {
@@ -35,10 +36,7 @@ describe.skipIf(!hasJava)('the commands for newcomers (needs Java)', { timeout: 
       const env = { TLA2TOOLS_JAR: (await testJar()).path };
       const options = { cwd: copyOfClone(), env, shell: true, reject: false, all: true };
       for (const command of commands) {
-        const line = command.replaceAll(
-          'npx bisim',
-          `"${process.execPath}" dist/conformance/cli.js`,
-        );
+        const line = command.replaceAll('npx bisim', `"${process.execPath}" "${cli}"`);
         const { exitCode, all } = await execa(line, options);
         expect(exitCode, `${command}\n${all}`).toBe(command.includes('stale-read') ? 1 : 0);
       }

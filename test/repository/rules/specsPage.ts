@@ -73,7 +73,7 @@ bugs that they must catch. \`npm test -- test/repository/tidy.slow.test.ts -u\` 
 
 ## Plain TLC and the editor
 
-Most specs extend modules of \`specs/library\`, so SANY and TLC need \`-DTLA-Library=specs/library\`. The folders of
+Most specs extend modules of \`specs/library\`, so run SANY and TLC in the spec's folder, with \`-DTLA-Library=../library\`. The folders of
 [Paxos](replication/README.md), [failover](detection/README.md) and [admission control](admission/README.md) each give the whole command.
 VS Code's TLA+ extension needs \`"tlaplus.moduleSearchPaths": ["../library"]\` in \`.vscode/settings.json\`; the manual has [the steps](../docs/bisim/ci.md#plain-tlc-and-the-editor).
 
