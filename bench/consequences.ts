@@ -3,9 +3,10 @@
  * violated property, or a history that is not linearizable.
  *
  * Each is searched on the model that kills it. `verify` searches every model that fails, so a mutant
- * without a finding is then tried on the other models that have a recorded graph, smallest first.
+ * without a finding is then tried on the other replayed models, smallest first. Those of the long tier have
+ * no recorded graph and take much longer, so only --long includes them, and its pattern selects among them.
  *
- * Usage: npm run bench -- consequences [--only REGEXP]
+ * Usage: npm run bench -- consequences [--only REGEXP] [--long REGEXP]
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,7 +29,9 @@ import type { Consequences } from '../conformance/results/replay/consequences.ts
 import type * as seeded from '../conformance/suites/mutate/seeded.ts';
 import type * as savedGraphs from '../conformance/tla/graph/saved/savedGraph.ts';
 
-const { values: flags } = parseArgs({ options: { only: { type: 'string', default: '' } } });
+const { values: flags } = parseArgs({
+  options: { only: { type: 'string', default: '' }, long: { type: 'string' } },
+});
 const directories = ['replication', 'membership', 'detection', 'admission'];
 const root = resolve('.');
 
@@ -79,11 +82,23 @@ function loadMutated({ row }: Mutant, { binding }: Model): Promise<bindings.AnyB
 }
 
 /** The search needs only the model's calls, which a guided model has without a state graph. */
-async function searchKiller(mutant: Mutant): Promise<Consequences> {
-  const files = filesOf(mutant.model);
+async function search(model: Model, code: bindings.AnyBinding): Promise<Consequences> {
+  const files = filesOf(model);
   const guided = await loadGuidedModel(files, settings);
-  const code = await loadMutated(mutant, mutant.model);
   return searchConsequences({ guided, facts: guided.facts, spec: { files } }, code, { signal });
+}
+
+const isRecorded = (model: Model): boolean => existsSync(recordingPath(filesOf(model)));
+
+const isSelected = (model: Model): boolean =>
+  isRecorded(model) || (flags.long !== undefined && new RegExp(flags.long).test(model.name));
+
+/** A replay of a recorded graph costs much less than a search that finds nothing. */
+async function conforms(model: Model, binding: bindings.AnyBinding): Promise<boolean> {
+  const path = recordingPath(filesOf(model));
+  const { graph, facts } = readRecording(path, readFileSync(path));
+  const request = { ...settings, binding, settings: replaySettings({ firstFailureOnly: true }) };
+  return (await replay({ graph: decodeGraph(graph), facts }, request)).verdict !== 'violation';
 }
 
 async function searchOthers(mutant: Mutant): Promise<[Model, Consequences] | undefined> {
@@ -91,19 +106,15 @@ async function searchOthers(mutant: Mutant): Promise<[Model, Consequences] | und
   const others = project.models
     .filter((model) => model !== mutant.model && model.row.replay && isOfProtocols(model))
     .filter(({ binding }) => binding?.closure.files.includes(file))
-    .filter((model) => existsSync(recordingPath(filesOf(model))))
+    .filter(isSelected)
     .sort((a, b) => (a.row.expect.distinct ?? 0) - (b.row.expect.distinct ?? 0));
   const codeByPath = new Map<string, bindings.AnyBinding>();
   for (const model of others) {
     const { path } = model.binding!;
     const binding = codeByPath.get(path) ?? (await loadMutated(mutant, model));
     codeByPath.set(path, binding);
-    const files = filesOf(model);
-    const recording = readRecording(recordingPath(files), readFileSync(recordingPath(files)));
-    const target = { graph: decodeGraph(recording.graph), facts: recording.facts };
-    const request = { ...settings, binding, settings: replaySettings({ firstFailureOnly: true }) };
-    if ((await replay(target, request)).verdict !== 'violation') continue;
-    const found = await searchConsequences({ ...target, spec: { files } }, binding, { signal });
+    if (isRecorded(model) && (await conforms(model, binding))) continue;
+    const found = await search(model, binding);
     if (hasFinding(found)) return [model, found];
   }
   return undefined;
@@ -126,7 +137,7 @@ const mutants = project.mutants.filter(
 const totals = { mutants: mutants.length, property: 0, history: 0, either: 0, onKiller: 0 };
 for (const mutant of mutants) {
   const start = process.cpuUsage();
-  const onKiller = await searchKiller(mutant);
+  const onKiller = await search(mutant.model, await loadMutated(mutant, mutant.model));
   const { user, system } = process.cpuUsage(start);
   const elsewhere = hasFinding(onKiller) ? undefined : await searchOthers(mutant);
   const [model, found] = elsewhere ?? [mutant.model, onKiller];
