@@ -2,7 +2,7 @@
 import { ClientHistory } from './clientHistory.ts';
 import type { Goal, Visit } from './codeSearch.ts';
 
-/** A bound that only the spec enforces violates nothing else, so the search goes on past such a formula. */
+/** A bound that only the spec enforces violates nothing else, so the search continues past such a formula. */
 const isTypeInvariant = (name: string): boolean => /type/i.test(name);
 
 /** A violated invariant or action property. */

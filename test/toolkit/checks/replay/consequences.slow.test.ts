@@ -113,7 +113,7 @@ describe.skipIf(!hasJava)('the search of the code alone (needs Java)', () => {
     expect(labelsOf(consequences.violations[0]!)).toEqual(['Write', 'Write', 'Write']);
   });
 
-  it('goes on past a type invariant', async () => {
+  it('continues past a type invariant', async () => {
     const Write = '({ value: value + 1, cached: value > 2 ? cached : [] })';
     const { consequences } = await replay(bindingOf({ Write }));
     const violated = consequences.violations.map(({ properties }) => properties);
@@ -160,7 +160,7 @@ describe.skipIf(!hasJava)('the search of the code alone (needs Java)', () => {
     Read: `{ if (cached[0] < value) { ${statement} } return ${correct.Read}; }`,
   });
 
-  it('goes on after code that throws, and names it', async () => {
+  it('continues after code that throws, and names it', async () => {
     const binding = bindingOf(whenStale("throw new Error('stale');"), history);
     const { consequences, text } = await replay(binding);
     expect(consequences.violations).toHaveLength(1);
