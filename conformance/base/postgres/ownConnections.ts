@@ -9,7 +9,7 @@
  * - An import, and the work that it began, may read. A write is stopped, and gets no answer, because a
  *   rejection might end the process. One that may set up an external store is sent, and reported as a gap.
  * - The calls of an external store may do anything, and open their database to the background work.
- * - During a run, work without any of these contexts counts as that of an import.
+ * - During a run, work without any of these contexts counts as that of an import, unless a test awaits it.
  *
  * Invariant: in the user's own thread, the watchers are installed only during a run or an import, or
  * once Bisim itself has imported code with a scratch database there.
@@ -32,6 +32,7 @@ import { interceptAddOns } from './confinement/nativeClients.ts';
 import { Patches } from './confinement/patches.ts';
 import { isEvidentWrite } from './confinement/readOnlySql.ts';
 import { RedirectedEnvironment } from './confinement/realEnvironment.ts';
+import { TestStatements } from './confinement/testStatements.ts';
 import { allowOnlyReads, allowScratch, connectionRefusal, targetText } from './confinement/use.ts';
 import type { Address, Answer, Interceptor, Stop, Stopper, Use } from './confinement/use.ts';
 import type { UnconfinedWatcher } from './confinement/unconfinedChildren.ts';
@@ -149,6 +150,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
   /** What external stores have used. A client sends queued statements in any context. */
   readonly #externalDatabases = new Set<string>();
   readonly #externalSockets = new WeakSet<object>();
+  readonly #testStatements = new TestStatements();
   readonly #addOns = new Set<string>();
   #addOnPatches: Patches | undefined;
   #watchers: Watchers | undefined;
@@ -231,8 +233,15 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
   /** Stops the connections of an instance, for good. Throws if the run has already used one. */
   guardInstance(host: StoreHost, code: LoadedCode): void {
     code.addInstance(host);
-    for (const each of [...this.#addOns, ...(this.#earlyChildren.get(host) ?? [])])
-      code.noteUnguarded(each);
+    for (const addOn of this.#addOns) code.noteUnguarded(addOn);
+    for (const child of this.#earlyChildren.get(host) ?? []) {
+      // 0.5.0 did not see these children of a value, so they need a gap of a later version.
+      if (currentRun() === undefined) code.noteUnguarded(child);
+      else
+        code.noteUnconfined(
+          `Bisim cannot fully guard ${child}, which came before \`database.pool\``,
+        );
+    }
     if (!this.#tenants.has(host)) this.#tenants.set(host, createTenant(host, code));
     const run = currentRun();
     if (run !== undefined) this.#codeByRun.set(run, code);
@@ -401,8 +410,10 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
     }
     const closing = this.#closingTenant();
     if (closing !== undefined) return this.#interceptClose(closing, use);
+    // A statement may wait in a pool until there is a tenant.
+    const isOfTest = this.#testStatements.includes(use);
     const tenant = this.#backgroundTenant();
-    return tenant && this.#interceptBackground(tenant, use);
+    return tenant && this.#interceptBackground(tenant, use, isOfTest);
   }
 
   #interceptInstance(host: StoreHost, use: Use): Answer {
@@ -428,7 +439,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
     return true;
   }
 
-  #interceptBackground(tenant: Tenant, use: Use): Answer {
+  #interceptBackground(tenant: Tenant, use: Use, isOfTest: boolean): Answer {
     const { code } = tenant;
     if (use.text === undefined || this.#isOfExternalStore(use)) return undefined;
     if (isDeferredByExternalStore(code, use.address())) return undefined;
@@ -442,6 +453,10 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
     if (!code.isGuarded) {
       if (use.isOpaque === true || isEvidentWrite(use.text)) code.escaped ??= escapeError(use);
       else code.noteUnguarded(`${connection} that an import used before \`scratchDatabase\``);
+      return undefined;
+    }
+    if (isOfTest) {
+      code.noteUnguarded(`${connection} that a concurrent test used`);
       return undefined;
     }
     // The code may act on what it has read.

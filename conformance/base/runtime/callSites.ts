@@ -7,7 +7,7 @@ import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { withoutOwnScheme } from './scriptUrl.ts';
 
-const frame = /^\s+at (?:async )?(?:.*\()?(.+):(\d+):\d+\)?$/gm;
+const frame = /^\s+at (?:async )?(?:.*\()?(.+):(\d+):(\d+)\)?$/gm;
 /** The frames of Node, and of Bisim wherever it is installed. */
 const toolkitFile =
   /^node:|[\\/](conformance[\\/](base|checks)|dist[\\/](bundle|src[\\/]main[\\/]dynamodb))[\\/]/;
@@ -17,6 +17,13 @@ export interface CallSite {
   readonly stack?: string;
   /** Where the promise or callback was created in which this stack ran. */
   readonly origin?: CallSite | undefined;
+}
+
+/** Lines and columns are counted from 1. */
+export interface Place {
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
 }
 
 /** A query builder puts many frames between the code and its store. */
@@ -70,12 +77,19 @@ export function isBelowBinding(): boolean {
 const fileOf = (url: string): string =>
   url.startsWith('file:') ? fileURLToPath(url) : withoutOwnScheme(url);
 
-/** The user's lines in the nearest stack that has any, innermost first. */
-export function userLinesOf({ stack = '', origin }: CallSite): string[] {
-  const lines = Array.from(stack.matchAll(frame), ([, at, line]) => `${fileOf(at!)}:${line!}`);
-  const own = lines.filter((line) => !toolkitFile.test(line) && !libraryFile.test(line));
-  return own.length > 0 || origin === undefined ? own : userLinesOf(origin);
+/** The user's frames in the nearest stack that has any, innermost first. */
+export function userPlacesOf({ stack = '', origin }: CallSite): Place[] {
+  const places = Array.from(stack.matchAll(frame), ([, at, line, column]) => ({
+    file: fileOf(at!),
+    line: Number(line),
+    column: Number(column),
+  }));
+  const own = places.filter(({ file }) => !toolkitFile.test(file) && !libraryFile.test(file));
+  return own.length > 0 || origin === undefined ? own : userPlacesOf(origin);
 }
+
+export const userLinesOf = (site: CallSite): string[] =>
+  userPlacesOf(site).map(({ file, line }) => `${file}:${line}`);
 
 /** If the code under test is itself a library, its line is the best that there is. */
 export function sourceOf(stack = '', origin?: CallSite): { source?: string } {

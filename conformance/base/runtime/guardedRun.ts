@@ -1,11 +1,13 @@
 /**
  * Delimits the run of a binding in a thread that Bisim does not own, such as that of a test runner.
- * Bisim has not imported the code there, so it cannot tell a module's timer from another test. While a
- * run with a scratch store is under way, the store's adapter therefore stops the writes of both.
+ * Bisim has not imported the code there, so a module's timer has no context that tells it from another test.
+ * While a run with a scratch store is under way, the store's adapter therefore stops each write that it
+ * cannot trace to a test.
  *
  * A run may pause, as between the tests of a suite, when the user's hooks may write.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Place } from './callSites.ts';
 import { realTimers } from './realTimers.ts';
 import { commandScope, thread } from './storeHost.ts';
 
@@ -54,7 +56,10 @@ export class GuardedRun {
   #activeParts = 0;
 
   /** `readHints` is called only if its answer matters. It is absent for pure code, which has no store. */
-  constructor(readHints: (() => StoreHints) | undefined) {
+  constructor(
+    readHints: (() => StoreHints) | undefined,
+    readonly isInTestFunction: (place: Place) => boolean = () => false,
+  ) {
     this.#readHints = readHints;
   }
 

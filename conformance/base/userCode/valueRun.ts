@@ -15,6 +15,7 @@ import {
   withoutProse,
   wrapsExternalStore,
 } from './scratchImport.ts';
+import { testFunctionFinder } from './testFunctions.ts';
 
 interface Definition {
   readonly start: () => unknown;
@@ -74,14 +75,15 @@ function readHints(binding: Definition): StoreHints {
 export function guardedRunOf(binding: object): GuardedRun {
   const { start } = binding as Partial<Definition>;
   if (typeof start !== 'function') return new GuardedRun(undefined);
-  return new GuardedRun(() => {
+  const hints = (): StoreHints => {
     try {
       return readHints(binding as Definition);
     } catch {
       // The runner has loaded these files, perhaps with a tsconfig that Bisim cannot read.
       return cautiousHints(binding as Definition);
     }
-  });
+  };
+  return new GuardedRun(hints, testFunctionFinder());
 }
 
 export function inGuardedRun<T>(binding: object, work: () => Promise<T>): Promise<T> {

@@ -237,6 +237,44 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     expect(exitCode, all).toBe(0);
   });
 
+  for (const runner of ['Vitest', 'Jest', 'node:test'] as const) {
+    const title = `lets a concurrent test of ${runner} write beside a value, but not the timer that a test has set`;
+    it(title, deferredIf(runner !== 'Vitest'), async () => {
+      const isTyped = runner === 'Vitest';
+      const file = isTyped ? 'all.test.ts' : 'all.test.js';
+      const tests = (statement: string) => `import { writeFileSync } from 'node:fs';
+        import pg from 'pg'; import { replayBinding } from 'bisim'; import { races } from './plainRaces.js';
+        ${runner === 'Jest' ? '' : `import { describe, it } from '${isTyped ? 'vitest' : 'node:test'}';`}
+        ${isTyped ? 'interface Erased {\n\n\n}' : ''}
+        const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });
+        const write = async () => void (await pool.query('CREATE TABLE later (); DROP TABLE later'));
+        let isRunning = true;
+        describe('both', ${runner === 'node:test' ? '{ concurrency: true }, ' : ''}() => {
+          it${runner === 'node:test' ? '' : '.concurrent'}('replays', async () => {
+            const result = await replayBinding(races, { steps: 20 }).then(({ report }) => JSON.stringify([report.verdict, report.gaps]), String);
+            isRunning = false;
+            writeFileSync('result.txt', result);
+          }, 120_000);
+          it${runner === 'node:test' ? '' : '.concurrent'}('writes', async () => {
+            const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
+            while (isRunning) { if (globalThis.hasSold) ${statement}; await sleep(5); }
+          }, 120_000);
+        });`;
+      const resultOf = async (statement: string) => {
+        const cwd = writeProject({
+          'plain.js': application({ inCall: 'globalThis.hasSold = true' }),
+          'plainRaces.js': binding('plain'),
+          [file]: tests(statement),
+        });
+        const { exitCode, all } = await node(cwd, runnerArguments[runner]);
+        expect(exitCode, all).toBe(0);
+        return readFileSync(join(cwd, 'result.txt'), 'utf8');
+      };
+      expect(await resultOf('await write()')).toMatch(/^\["ok".*that a concurrent test used/);
+      expect(await resultOf('setTimeout(() => isRunning && write())')).toMatch(/it was stopped/);
+    });
+  }
+
   it('tells a value with a scratch database from one with only an external store, before either has asked', async () => {
     const early = (imports: string, sql: string, store: string) => `import pg from 'pg';
       import { defineRunningBinding } from 'bisim'; ${imports}
@@ -356,6 +394,20 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     const { stdout } = await node(cwd, ['main.js']);
     expect(stdout).toMatch(/a\.js:5 starts a thread/);
     expect(stdout).toContain(server().url);
+  });
+
+  it("keeps the pass of strict: '0.5' for a value that starts a child before it asks for its database", async () => {
+    const source = binding('plain').replace(
+      '=> database.pool',
+      "=> (execSync('true'), database).pool",
+    );
+    const cwd = writeProject({
+      'plain.js': application({}),
+      'main.js': `${source} import { replayBinding } from 'bisim';
+        const { report } = await replayBinding(races, { steps: 10 });
+        console.log(report.gaps.map(({ id }) => id).filter((id) => id.startsWith('unguarded')).join());`,
+    });
+    expect((await node(cwd, ['main.js'])).all).toBe('unguarded-child');
   });
 
   it('gives no gap to a value for the child of another that has no database', async () => {
