@@ -15,7 +15,6 @@ import type { Gap } from '../../base/verdict/findings.ts';
 import { modelsNear, mustPassInFull, type ListedModel } from '../../project/config/listedModels.ts';
 import { defines } from '../../project/config/rootModule.ts';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
-import { leftToModelText } from '../../results/replay/neverEnabled.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { decodeGraph } from '../../tla/graph/saved/savedGraph.ts';
@@ -47,7 +46,12 @@ export async function leaveToListedModels(
   const takers = actions.length > 0 ? await findTakers(actions, request) : undefined;
   return gaps.map((each) => {
     const taker = isUnchecked(each) ? takers?.get(each.name ?? '') : undefined;
-    return taker === undefined ? each : { ...each, accepted: leftToModelText(taker) };
+    if (taker === undefined) return each;
+    return {
+      ...each,
+      leftTo: taker,
+      accepted: `left to the listed model ${taker}, which takes it`,
+    };
   });
 }
 

@@ -32,7 +32,7 @@ export async function judgeAsListed(
   const changed = judged.filter((each) => !conclusion.gaps.includes(each));
   const asJudged = (found: Gap): Gap => {
     const left = changed.find(({ id, name }) => id === found.id && name === found.name);
-    return left === undefined ? found : { ...found, accepted: left.accepted };
+    return left === undefined ? found : { ...found, accepted: left.accepted, leftTo: left.leftTo };
   };
   return { ...findings, gaps: findings.gaps.map(asJudged) };
 }

@@ -5,17 +5,12 @@ import type { Gap } from '../../base/verdict/findings.ts';
 export const neverEnabledMessage = (action: string, scope = 'this model'): string =>
   `${action}: never enabled in ${scope}, so its code was not tested`;
 
-const leftToModel = 'left to the listed model ';
 const actionsShownMax = 10;
 
-export const leftToModelText = (model: string): string => `${leftToModel}${model}, which takes it`;
-
 /** Accepted gaps are otherwise shown only with --verbose. */
-export function leftToModelsLines(
-  gaps: readonly Pick<Gap, 'id' | 'name' | 'accepted'>[] = [],
-): string[] {
+export function leftToModelsLines(gaps: readonly Pick<Gap, 'name' | 'leftTo'>[] = []): string[] {
   const actions = gaps
-    .filter(({ id, accepted }) => id === 'unchecked-action' && accepted?.startsWith(leftToModel))
+    .filter(({ leftTo }) => leftTo !== undefined)
     .flatMap(({ name }) => name ?? []);
   if (actions.length === 0) return [];
   return [`not checked here, but taken by listed models: ${listOf(actions, actionsShownMax)}`];
