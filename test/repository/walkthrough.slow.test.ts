@@ -9,6 +9,7 @@ import { hasJava, testJar } from '../toolkit/tlcPresent.ts';
 
 const repository = resolve(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
+const { scripts } = JSON.parse(read('package.json'));
 const section = read('README.md').split('\n## Break a guard of Paxos\n')[1]!;
 const [guard, replayCommand, quoted, exploreCommand] = [
   ...section.matchAll(/^```.+\n([^]*?)^```/gm),
@@ -18,7 +19,7 @@ const copy = mkdtempSync(join(tmpdir(), 'bisim-walkthrough-'));
 afterAll(() => rmSync(copy, { recursive: true, force: true }));
 
 function bisim(command: string, jar: string) {
-  const args = command.replace('npx bisim', 'dist/conformance/cli.js');
+  const args = command.replace('npm run bisim --', scripts.bisim.replace('node ', ''));
   return execa(process.execPath, args.trim().split(' '), {
     cwd: copy,
     env: { TLA2TOOLS_JAR: jar },
