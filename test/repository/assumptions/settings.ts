@@ -101,6 +101,8 @@ function tableSamples(unitMs: number): Sample[] {
         Lifetime: setup.lifetime / unitMs,
         AskInterval: setup.askInterval / unitMs,
         RestartBudget: setup.restartBudget,
+        ReportAt: setup.reportAt,
+        OverdraftMax: setup.overdraftMax,
         Costs: setOf([1, setup.lowWater]),
         CreditMax: creditMax,
         RefundMax: refundMax,
@@ -173,6 +175,7 @@ export const samplesByModule: Readonly<Record<string, readonly Sample[]>> = {
   RouterAccount: tableSamples(requestIntervalMs),
   Settlement: tables,
   Takeover: groups,
+  TokenFleet: tables,
   Wal: [{ title: 'a node', constants: { PendingMax: pendingMax } }],
 };
 
@@ -202,6 +205,8 @@ export const modelConstants: Readonly<Record<string, readonly string[]>> = {
     'Zone',
     'Regions',
     'Routers',
+    'Servers',
+    'Changing',
     'Leader',
     'Odd',
     'Even',

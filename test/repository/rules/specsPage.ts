@@ -106,7 +106,10 @@ const proofsIntroduction = `## Proved
 - The proofs of admission assume no drift, and rates that do not change. That of PartitionAdmission bounds each leading node separately.
 - GlobalAdmissionProof assumes one token server, and routers that spend only what it grants. A grant may have any size.
   No tokens return to the server. [TokenReturn](admission/TokenReturn.tla) model-checks that a return leaves the bucket
-  as smaller grants would have, and a test replays that model on the code.`;
+  as smaller grants would have, and a test replays that model on the code.
+- So of a table's bound, only what routers spend of a server's grants is proved. What several servers grant together, through restarts and lost reports, is
+  model-checked in [TokenFleet](admission/TokenFleet.tla), for up to three. No spec composes the two. GlobalAdmission allows a full bucket for each restart in its
+  budget, whereas triad's servers take their level from each other.`;
 
 const assumptionsSection = `## Assumptions and settings
 
