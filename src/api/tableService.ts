@@ -95,11 +95,13 @@ function newAdmissionClient(
     clock,
     isEnforced,
     router: randomName(),
-    servers: client.nodes,
-    requestFromServer: async (node, request) =>
-      decodeTokenResponse(
-        (await client.askNode(node, encodeTokenRequest(request), serverTimeoutMs)) ?? null,
-      ),
+    servers: client.stayingNodes,
+    requestFromServer: async (node, request) => {
+      const text = await client.askNode(node, encodeTokenRequest(request), serverTimeoutMs);
+      const response = decodeTokenResponse(text ?? null);
+      for (const { id, hostPort } of response?.servers ?? []) client.addNode(id, hostPort);
+      return response;
+    },
   });
 }
 

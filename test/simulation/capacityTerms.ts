@@ -100,7 +100,7 @@ class TermsRun {
     const nowMs = (): number => Math.round(this.#tick * limits.tickSeconds * 1_000);
     for (const node of nodes) {
       const admission = new NodeAdmission({
-        ...{ node, clock: { nowMs } as Clock, wallMs: nowMs },
+        ...{ node, servers: [], isFresh: true, clock: { nowMs } as Clock, wallMs: nowMs },
         send: (to, _group, message) => this.#deliver(node, to, message),
         nodeOf: (_group, replica) => replica.replace('replica on ', ''),
       });
@@ -134,7 +134,7 @@ class TermsRun {
         let left = random.pick([1, 4, 30]);
         while (left > 0 && this.#send(group, node, kind)) left -= 1;
       }
-      for (const admission of this.#nodes.values()) admission.sendCharges();
+      for (const admission of this.#nodes.values()) admission.tick();
       for (const group of this.#groups) {
         if (group.unreported > 0 && group.reported.size < replicasPerGroup - 1)
           this.#fail(`a follower of group ${group.number} was not charged for its writes`);

@@ -9,11 +9,16 @@ import { crc32 } from 'node:zlib';
 /** The number of virtual nodes per server, which evens out the load. */
 const pointsPerServer = 64;
 
+/** Equal for rings with the same servers. */
+export const digestOf = (servers: readonly string[]): number => crc32(servers.toSorted().join(' '));
+
 export class HashRing {
+  readonly digest: number;
   /** The virtual nodes, sorted by their position (`at`) on the ring. */
   readonly #points: readonly { readonly at: number; readonly server: string }[];
 
   constructor(servers: readonly string[]) {
+    this.digest = digestOf(servers);
     this.#points = servers
       .flatMap((server) =>
         Array.from({ length: pointsPerServer }, (_, i) => ({

@@ -4,8 +4,8 @@
  *
  * Invariant: A token server and its routers (endpoints) derive the same limits from a rate.
  */
-import type { Setup } from '../../protocol/globalAdmission.ts';
 import type { Setup as AccountSetup } from '../../protocol/settlement.ts';
+import type { Setup } from '../../protocol/tokenFleet.ts';
 import type { Kind } from '../../protocol/partitionAdmission.ts';
 import { burstSeconds, tokensPerUnit } from './limits.ts';
 
@@ -33,7 +33,14 @@ export const grantDurationMs = 250;
 const lowWaterMs = requestIntervalMs;
 /** The bucket of an on-demand table holds the tokens of this many seconds. */
 const onDemandSeconds = 5;
-/** How often within one burst period a restarted server may start with a full bucket. */
+/** A server reports its grants to the others once they are worth this much of the rate. */
+const unreportedMs = 1_000;
+/**
+ * Servers that have granted the same tokens repay at most this much of the rate. Reports that were held up
+ * arrive together, and would otherwise stall the table for as long as they were late.
+ */
+const overdraftMs = 4_000;
+/** How often within one burst period a server may start full for a router that reports no level. */
 export const restartBudget = 1;
 
 export function setupOf({ units, isOnDemand }: TableRate): Setup {
@@ -48,12 +55,14 @@ export function setupOf({ units, isOnDemand }: TableRate): Setup {
     lifetime: tokenLifetimeMs,
     askInterval: requestIntervalMs,
     restartBudget,
+    reportAt: rate * unreportedMs,
+    overdraftMax: rate * overdraftMs,
     // A router has a new name each time it starts, so its request numbers can start from 0.
     lastNumber: 0,
   };
 }
 
 /** A router's credit, and the unspent tokens that it keeps, are each one second of the table's rate. */
-export function accountSetupOf({ rate }: Setup): AccountSetup {
+export function accountSetupOf({ rate }: Pick<Setup, 'rate'>): AccountSetup {
   return { creditMax: rate * 1_000, refundMax: rate * 1_000 };
 }

@@ -1,12 +1,13 @@
 /**
  * Encodes routers' requests for admission tokens, and decodes the token servers' responses. A
  * request travels as the key of a read that is addressed to no group. `TokenRequest` and
- * `TokenResponse` in tableBuckets.ts document the fields.
+ * `TokenResponse` in tableBuckets.ts document the fields. It also decodes what servers send each other.
  *
  * Invariant: Decoding validates its input, whichever process sent it.
  */
 import { z } from 'zod/v3';
 import type { TokenResponse, TokenRequest } from './tableBuckets.ts';
+import type { FleetMessage } from './tokenServer.ts';
 
 const requestPrefix = 'tokens ';
 
@@ -27,6 +28,7 @@ const requestSchema = z.object({
   isOnDemand: z.boolean(),
   isIdle: z.boolean().optional(),
   returned: z.object({ run: z.string(), grant: count, number: count, tokens: count }).optional(),
+  ring: count.optional(),
 });
 
 const responseSchema = z.object({
@@ -36,6 +38,24 @@ const responseSchema = z.object({
   units: z.number(),
   left: count.optional(),
   grant: count.optional(),
+  servers: z
+    .array(z.object({ id: z.string(), hostPort: z.string() }))
+    .min(1)
+    .optional(),
+});
+
+const fleetMessageSchema = z.object({
+  reports: z.array(
+    z.object({
+      bucket: z.string(),
+      units: z.number().positive(),
+      isOnDemand: z.boolean(),
+      level: z.number().int(),
+      granted: z.number().int(),
+      isCopy: z.boolean(),
+    }),
+  ),
+  isComplete: z.boolean(),
 });
 
 /** Parses and validates JSON from another node. Returns undefined if it is invalid. */
@@ -54,8 +74,11 @@ export const decodeTokenRequest = (key: string): TokenRequest | undefined =>
     : undefined;
 
 /**
- * Returns undefined if the response comes from a node of an earlier version, which has no token
- * server.
+ * Returns undefined if the node has no level of the bucket yet, or is of an earlier version that has no
+ * token server.
  */
 export const decodeTokenResponse = (text: string | null): TokenResponse | undefined =>
   text === null ? undefined : (parseValidJson(responseSchema, text) as TokenResponse | undefined);
+
+export const decodeFleetMessage = (text: string): FleetMessage | undefined =>
+  parseValidJson(fleetMessageSchema, text);

@@ -36,7 +36,7 @@ import { LeaseRounds } from '../replica/deferredLeases.ts';
 import { defaultLimits } from '../replica/limits.ts';
 import type { GroupMessage } from '../replica/messageCodec.ts';
 import type { Replica } from '../replica/replica.ts';
-import { formatNodeList } from '../requests/knownNodes.ts';
+import { formatNodeList, stayingNodes } from '../requests/knownNodes.ts';
 import { admissionGroup, NodeAdmission } from './serving/nodeAdmission.ts';
 import { Replicas } from './hosting/replicas.ts';
 import { RequestHandler } from './serving/requests.ts';
@@ -98,11 +98,16 @@ export class StorageNode {
       driftMs,
     });
     const onConnected = (node?: string): void => {
-      if (node !== undefined) this.#peerLogTracker?.onConnected(node);
+      if (node !== undefined) {
+        this.#peerLogTracker?.onConnected(node);
+        this.admission.onConnected(node);
+      }
       this.#onMessagesLost();
     };
     this.admission = new NodeAdmission({
       node: options.node,
+      servers: stayingNodes(options.region.nodes),
+      isFresh: options.fresh,
       clock: options.clock,
       wallMs: options.wallMs ?? nowMs,
       send: (node, group, message) => this.#links.peers.send(node, group, message),
@@ -286,7 +291,7 @@ export class StorageNode {
     await this.#links.listen(this.entry.address);
     this.#timers.push(
       clock.every(tickMs, () => {
-        this.admission.sendCharges();
+        this.admission.tick();
         this.#spaceWatch.tick();
         // Appends to a full disk wait for ever, which says nothing about its speed.
         if (this.#spaceWatch.isFull) return;

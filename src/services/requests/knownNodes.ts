@@ -8,7 +8,6 @@
  */
 import type { Address } from '../../platform/wire.ts';
 import { parseHostPort } from '../region/parseHostPort.ts';
-import type { NodeEntry } from '../region/regionConfig.ts';
 import type { NodeLink } from './nodeLink.ts';
 
 /** A node, as listed in region.json. */
@@ -19,18 +18,25 @@ export interface NodeAddress {
   readonly address: Address;
   /** Default: `storage`. The client ignores `log` nodes, which serve no requests. */
   readonly role?: 'storage' | 'log';
+  /** Whether the node is being removed from the region, or has been. */
+  readonly leaving?: boolean | undefined;
 }
 
 const storageNodes = (nodes: readonly NodeAddress[]): readonly NodeAddress[] =>
   nodes.filter(({ role }) => role !== 'log');
 
-/**
- * Formats the nodes for a `noGroup` response: one `ID HOST:PORT` line per node. Nodes that are
- * leaving the region are omitted, because they may never respond.
- */
-export const formatNodeList = (nodes: readonly NodeEntry[]): string =>
-  storageNodes(nodes.filter(({ leaving }) => leaving !== true))
-    .map(({ id, address: { host, port } }) => `${id} ${host}:${port}`)
+/** The storage nodes, without those that are leaving the region, because they may never respond. */
+export const stayingNodes = (
+  nodes: readonly NodeAddress[],
+): { readonly id: string; readonly hostPort: string }[] =>
+  storageNodes(nodes)
+    .filter(({ leaving }) => leaving !== true)
+    .map(({ id, address: { host, port } }) => ({ id, hostPort: `${host}:${port}` }));
+
+/** Formats the staying nodes for a `noGroup` response: one `ID HOST:PORT` line per node. */
+export const formatNodeList = (nodes: readonly NodeAddress[]): string =>
+  stayingNodes(nodes)
+    .map(({ id, hostPort }) => `${id} ${hostPort}`)
     .join('\n');
 
 /**
@@ -59,11 +65,14 @@ export function decodeNoGroup(value: string | null): NoGroup {
 type LinkFactory = (id: string, address: Address) => NodeLink;
 
 export class KnownNodes {
+  /** The IDs of the configured storage nodes that are not leaving. */
+  readonly staying: readonly string[];
   readonly #links: NodeLink[];
   readonly #createLink: LinkFactory;
 
   constructor(nodes: readonly NodeAddress[], createLink: LinkFactory) {
     this.#createLink = createLink;
+    this.staying = stayingNodes(nodes).map(({ id }) => id);
     this.#links = storageNodes(nodes).map(({ id, address }) => createLink(id, address));
   }
 
