@@ -27,6 +27,7 @@ import { faultFreeTimes } from './calmRegion.ts';
 import {
   burstSeconds,
   creditSeconds,
+  greatestExcess,
   partitionUnits,
   refundSeconds,
   tickSeconds,
@@ -36,6 +37,7 @@ import { accounts, CapacityClient, TableName, tableOf } from './capacityRequests
 import type { Account, Cost, Request } from './capacityRequests.ts';
 import { Endpoints } from './endpoints.ts';
 import { clientHosts } from './faults.ts';
+import { isThrottled } from './fleet/fleetClients.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { EndpointResponse } from './simulatedEndpoint.ts';
 import { SimulatedRegion } from './simulatedRegion.ts';
@@ -252,23 +254,6 @@ class GrantWatch {
   }
 }
 
-/**
- * The most units by which any window of time exceeded `rate`. A request counts only if it started
- * and finished within the window, because its client cannot see when it was admitted.
- */
-function greatestExcess(served: readonly ServedRequest[], rate: number): number {
-  const byEnd = served.toSorted((a, b) => a.untilUs - b.untilUs);
-  let greatest = 0;
-  for (const { fromUs } of served) {
-    let units = 0;
-    for (const request of byEnd.filter((each) => each.fromUs >= fromUs)) {
-      units += request.units;
-      greatest = Math.max(greatest, units - (rate * (request.untilUs - fromUs)) / 1e6);
-    }
-  }
-  return greatest;
-}
-
 const totalUnits = (served: readonly ServedRequest[]): number =>
   served.reduce((sum, each) => sum + each.units, 0);
 const largestUnits = (served: readonly ServedRequest[]): number =>
@@ -305,11 +290,6 @@ function violatedBound(
   }
   return undefined;
 }
-
-const isThrottled = ({ error, json }: EndpointResponse): boolean =>
-  error !== undefined &&
-  (error === 'ProvisionedThroughputExceeded' ||
-    JSON.stringify(json['CancellationReasons'] ?? '').includes('ProvisionedThroughputExceeded'));
 
 class Overload {
   readonly #load: Load;

@@ -12,6 +12,8 @@ export const tokenLifetimeSeconds = 4;
 /** Settlement's `CreditMax` and `RefundMax`, in seconds of the table's rate. */
 export const creditSeconds = 1;
 export const refundSeconds = 1;
+/** A token server tells the others of its grants once they are worth this many seconds of the rate. */
+export const unreportedSeconds = 1;
 /** The longest that a request waits for capacity. */
 export const waitSeconds = 0.1;
 /** The unit of time of PartitionAdmission. A partition gets the tokens of a whole tick at once. */
@@ -60,3 +62,26 @@ export class IdealBucket {
  */
 export const throttlingLevelMax = (rate: number, endpoints: number): number =>
   rate * (endpoints * refundSeconds + waitSeconds) + 3;
+
+export interface TimedCost {
+  readonly units: number;
+  readonly fromUs: number;
+  readonly untilUs: number;
+}
+
+/**
+ * The most units by which any window of time exceeded `rate`. A request counts only if it started
+ * and finished within the window, because its client cannot see when it was admitted.
+ */
+export function greatestExcess(served: readonly TimedCost[], rate: number): number {
+  const byEnd = served.toSorted((a, b) => a.untilUs - b.untilUs);
+  let greatest = 0;
+  for (const { fromUs } of served) {
+    let units = 0;
+    for (const request of byEnd.filter((each) => each.fromUs >= fromUs)) {
+      units += request.units;
+      greatest = Math.max(greatest, units - (rate * (request.untilUs - fromUs)) / 1e6);
+    }
+  }
+  return greatest;
+}

@@ -85,6 +85,7 @@ const mutantLists = {
   node: 'test/simulation/nodeBugs.json',
   duty: 'test/simulation/dutyBugs.json',
   cost: 'test/simulation/costBugs.json',
+  fleet: 'test/simulation/fleetBugs.json',
   failover: 'test/simulation/failoverBugs.json',
   healing: 'test/simulation/healingBugs.json',
   tables: 'test/simulation/tableBugs.json',

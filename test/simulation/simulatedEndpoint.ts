@@ -10,6 +10,7 @@ import { handleRegionCall } from '../../src/api/global/callHandlers.ts';
 import { TableService } from '../../src/api/tableService.ts';
 import type { TableServiceOptions } from '../../src/api/tableService.ts';
 import type { RegionWire } from '../../src/services/global/regionWire.ts';
+import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type { StepClient } from '../../src/services/transactions/stepClient.ts';
 import type { ItemStep } from '../../src/services/transactions/steps.ts';
 import { memoryEngine } from '../../src/storage/items/memoryEngine.ts';
@@ -64,6 +65,8 @@ export class SimulatedEndpoint {
   regions: RegionWire | undefined;
   /** The timeout of requests to the nodes, from the next start on. */
   timeoutMs = 5_000;
+  /** The endpoint's copy of the region's config, from the next start on. Undefined means the initial one. */
+  config: RegionConfig | undefined;
   /** Whether the endpoint runs the background workers, from the next start on. */
   hasWorkers = true;
   readonly #region: SimulatedRegion;
@@ -79,7 +82,7 @@ export class SimulatedEndpoint {
   }
 
   start(): void {
-    const { client, proc } = this.#region.clientOn(this.host, this.timeoutMs);
+    const { client, proc } = this.#region.clientOn(this.host, this.timeoutMs, this.config);
     const { clock } = proc;
     const nowMs = (): number => proc.wallMs() + this.aheadMs;
     const groups = this.#region.config.groups.length;

@@ -2,6 +2,7 @@
  * Runs seeds until one fails or a budget of CPU seconds is used up. mutants.ts starts it with three
  * arguments: the first seed, the budget, and the name of the workload.
  */
+import { runFleet } from './fleet/fleetRun.ts';
 import { grayVariants } from './grayRuns.ts';
 import { runSimulation } from './simulation.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
@@ -43,7 +44,8 @@ let seed = firstSeed;
 let failure: string | undefined;
 // At least one seed runs, because startup alone exceeds the budget of a single-seed run.
 do {
-  failure = await runSimulation({ seed, ...optionsOf(seed) }).then(
+  const run = workload === 'fleet' ? runFleet(seed) : runSimulation({ seed, ...optionsOf(seed) });
+  failure = await run.then(
     (result) => result.failure,
     (error: unknown) => String(error),
   );

@@ -1,7 +1,8 @@
 /**
  * A harness that checks admitted and throttled traffic against the bounds of the admission specs.
  * Each seed overloads a table on whole endpoints and nodes for seconds, and runs their admission
- * code alone under longer, generated traffic.
+ * code alone under longer, generated traffic. It also judges what clients see while the fleet of
+ * token servers changes, which gives its history.
  *
  * Each request must pay exactly its cost, unless a fault hides that cost from the client. The
  * admitted traffic must stay within `WindowInv`, `CapWindowInv` and the overdraft that `Settlement`
@@ -11,6 +12,7 @@ import type { Harness, HarnessRun } from 'bisim';
 import { overloadTable } from '../capacity.ts';
 import { changeTerms, nodeLoads } from '../capacityTerms.ts';
 import { generateTraffic, sendTraffic } from '../capacityTraffic.ts';
+import { fleetGoals, runFleet } from '../fleet/fleetRun.ts';
 import { SeededRandom } from '../seededRandom.ts';
 
 const trafficRunsPerSeed = 48;
@@ -34,16 +36,20 @@ async function runOverload(seed: number, isEnforced = true): Promise<HarnessRun>
 
 export async function runSeed(seed: number): Promise<HarnessRun> {
   const overload = await runOverload(seed);
+  const fleet = await runFleet(seed);
   const random = new SeededRandom(seed);
   const nodes = nodeLoads.map((load) => changeTerms(load, random));
   const tables = [];
   for (let i = 0; i < trafficRunsPerSeed; i += 1)
     tables.push(await sendTraffic(generateTraffic(random, i), random));
-  const failure = [overload, ...nodes, ...tables].find((run) => run.failure !== undefined)?.failure;
+  const runs = [overload, fleet, ...nodes, ...tables];
+  const failure = runs.find((run) => run.failure !== undefined)?.failure;
   return {
+    ...fleet,
     failure: failure && `${failure}\nrepeat: node dist/test/simulation/capacityMain.js ${seed}`,
     counts: {
       ...overload.counts,
+      ...fleet.counts,
       'new terms': nodes.reduce((sum, run) => sum + run.terms, 0),
       'refusals by partitions': nodes.reduce((sum, run) => sum + run.throttled, 0),
       'generated loads served in full': tables.filter((run) => run.throttled === 0).length,
@@ -74,8 +80,8 @@ export const harness: Harness = {
     'a partition that is not throttled': () => runOverload(2, false),
   },
   concurrent: true,
-  required: goals,
-  first: { tours: 0, seeds: 1, required: goals },
+  required: [...goals, ...fleetGoals()],
+  first: { tours: 0, seeds: 1, required: [...goals, ...fleetGoals(1)] },
   // The sixth seed repeats the first load, so that `--tier rest` reaches every goal too.
   fast: { tours: 0, seeds: 6 },
   long: { tours: 0, seeds: 200 },

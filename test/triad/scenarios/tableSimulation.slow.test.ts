@@ -116,6 +116,7 @@ describe('the seeded bugs that the simulator must find', () => {
     'nodeBugs.json',
     'dutyBugs.json',
     'costBugs.json',
+    'fleetBugs.json',
     'failoverBugs.json',
     'tableBugs.json',
     'bankBugs.json',
