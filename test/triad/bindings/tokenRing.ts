@@ -26,10 +26,7 @@ interface System {
   readonly faults: number;
 }
 
-interface Link {
-  readonly r: string;
-  readonly s: number;
-}
+type Link = Readonly<{ r: string; s: number }>;
 
 interface ModelState extends Pick<System, 'members' | 'listed' | 'faults'> {
   readonly ring: Record<string, Servers>;
