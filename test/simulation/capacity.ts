@@ -112,6 +112,8 @@ const loads: readonly Load[] = [
     ...{ restarts: 2, servedMin: {} },
   },
   { ...tableExhaustingLoad, units: 1, sizes: [1, 3, 16], servedMin: { 'table read': 150 } },
+  // The table throttles requests that its index has admitted.
+  { ...tableExhaustingLoad, indexUnits: 100 },
 ];
 
 const endpointCount = 3;

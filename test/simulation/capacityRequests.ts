@@ -202,6 +202,10 @@ export class CapacityClient {
   /** One request of each kind, on large items. Each must be answered before the next is drawn. */
   *everyKind(): Generator<Request> {
     const indexes = [0, 1];
+    // The hidden cost of these fits into their credit, so the node charges it without a second attempt.
+    yield this.#single(this.#writeOf(0, 'Put', 2), {});
+    yield this.#updateWithoutChange(this.#keyOf(0));
+    yield this.#single(this.#writeOf(0, 'Delete', 1), {});
     const kb = Math.max(...this.#options.sizes);
     for (const index of indexes) yield this.#single(this.#writeOf(index, 'Put', kb), {});
     for (const isConsistent of [true, false]) yield* this.#readRequests(indexes, isConsistent);

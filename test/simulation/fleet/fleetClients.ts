@@ -102,6 +102,11 @@ export class FleetClients {
     }
   }
 
+  async changeRate({ name: TableName, rate }: FleetTable): Promise<void> {
+    const ProvisionedThroughput = { ReadCapacityUnits: readUnits, WriteCapacityUnits: rate };
+    await this.#endpoints.askUntilDone('UpdateTable', { TableName, ProvisionedThroughput });
+  }
+
   /** Writes a new item. `units` must be even, because a transaction pays twice for each kilobyte. */
   async write(
     endpoint: SimulatedEndpoint,

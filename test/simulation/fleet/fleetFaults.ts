@@ -20,17 +20,24 @@ export type Heal = () => void;
 export interface FleetFault {
   /** Runs before any process has started. */
   readonly prepare?: (fleet: Fleet) => void;
-  readonly apply: (fleet: Fleet) => Promise<Heal | void>;
+  /** `next` is the endpoint that will overload tables alone while the fault lasts. */
+  readonly apply: (fleet: Fleet, next: SimulatedEndpoint) => Promise<Heal | void>;
   /** The full buckets that docs/triad/tables.md allows a table because of this fault. */
   readonly extraBursts?: number;
   /** The same for the servers that grant a table's rate without hearing of each other. */
   readonly extraServers?: number;
+  /** Whether the extras are for the estimates of endpoints, which are exact for a table that only one uses. */
+  readonly isOfEstimates?: boolean;
   /** A node that no endpoint may ask for tokens afterwards. */
   readonly formerNode?: string;
 }
 
 const pollUs = 100_000;
 const downtimeUs = 1_000_000;
+/** A restarted node waits for the others' levels for longer than this. */
+const lateConnectionUs = 1_500_000;
+/** Twice this is more than an endpoint waits for a token server. */
+const slowLinkUs = 140_000;
 
 async function untilReady({ region, endpoints }: Fleet, node: string): Promise<void> {
   do await endpoints.wait(pollUs);
@@ -113,7 +120,7 @@ const leaving: FleetFault = {
 };
 
 export const fleetFaults = {
-  'rolling restarts': { apply: restartInTurn },
+  'rolling restarts': { apply: (fleet) => restartInTurn(fleet) },
   'crashes in turn': { apply: crashInTurn },
   'nodes that join': joining,
   'nodes that leave': leaving,
@@ -126,6 +133,29 @@ export const fleetFaults = {
       const { host } = random.pick(endpoints.all);
       const links = followersOf(region).map((node) => [host, node]);
       return cutLinks(region, links);
+    },
+  },
+  'endpoints too slow for any token server': {
+    extraBursts: 1,
+    extraServers: 1,
+    isOfEstimates: true,
+    async apply({ region: { network, hosts } }, { host }) {
+      const heals = hosts.flatMap((node) => [
+        network.delay(host, node, slowLinkUs),
+        network.delay(node, host, slowLinkUs),
+      ]);
+      return () => heals.forEach((heal) => heal());
+    },
+  },
+  'restarts of all nodes but one, which connects late': {
+    async apply({ region, endpoints, random }) {
+      const survivor = random.pick(storageNodes);
+      const others = [...storageNodes, spareNode].filter((node) => node !== survivor);
+      const links = others.map((node) => [survivor, node]);
+      region.events.schedule(lateConnectionUs, cutLinks(region, links));
+      for (const node of others) region.kill(node);
+      for (const node of others) region.start(node);
+      await endpoints.wait(lateConnectionUs / 3);
     },
   },
   'partitions among nodes': {

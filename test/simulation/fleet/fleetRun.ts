@@ -1,9 +1,10 @@
 /**
  * Checks admission control as its clients see it, on whole nodes and endpoints, while the fleet of
- * token servers changes. A run has four kinds of table:
+ * token servers changes. A run has five kinds of table:
  *
  * - After each fault, another endpoint overloads the *relayed* tables alone. What it last knew of
- *   their buckets is stale, or it has never used them.
+ *   their buckets is stale, or it has never used them. Their rate was far higher at first.
+ * - Each *private* table has one endpoint, which overloads it during one fault and again at the end.
  * - All endpoints overload the *contended* tables at once, beginning with a full bucket after a fault.
  * - The *saturated* table is exhausted after the faults, and then gets volleys of writes that each cost
  *   less than a second of its rate. Those draw on credit, and are throttled while others are under way.
@@ -30,8 +31,9 @@ const plans: readonly (readonly FleetFaultName[])[] = [
   ['nodes that join', 'endpoints cut off from nodes'],
   ['rolling restarts', 'nodes that leave'],
   ['restarts of all endpoints', 'crashes in turn', 'nodes that stay down'],
-  ['partitions among nodes', 'nodes that join'],
-  ['endpoints cut off from nodes', 'restarts of all nodes'],
+  ['partitions among nodes', 'restarts of all nodes'],
+  ['endpoints too slow for any token server'],
+  ['restarts of all nodes but one, which connects late', 'endpoints cut off from nodes'],
 ];
 
 const endpointCount = 3;
@@ -42,6 +44,9 @@ const exhaustingUnits = [100];
 const volleyUnits = [2, 4];
 const volleySize = 3;
 const volleyPauseUs = 150_000;
+/** The first rate of the relayed tables. An endpoint caches a table's definition for a second. */
+const earlierRate = 200;
+const definitionCacheUs = 1_000_000;
 const calmRate = 100;
 const calmPauseUs = 400_000;
 /** An overload ends at this many throttled writes, or after twice as many writes as a full bucket pays for. */
@@ -67,6 +72,8 @@ class FleetRun {
   readonly #agreement: AgreementWatch;
   readonly #relayed = tablesOf('relayed', () => 1);
   readonly #contended = tablesOf('contended', (i) => 1 + (i % 2));
+  /** One for each fault. */
+  readonly #private: readonly FleetTable[];
   readonly #calm = tablesOf('calm', () => calmRate);
   #calmFromUs = Infinity;
   /** When the partition will have had time for all overloading writes so far. */
@@ -75,6 +82,7 @@ class FleetRun {
   constructor(seed: number) {
     this.#plan = plans[(seed + plans.length - 1) % plans.length]!;
     this.#faults = this.#plan.map((name) => fleetFaults[name]);
+    this.#private = this.#plan.map((_, i) => ({ name: `private${i}`, rate: 1 }));
     const region = new SimulatedRegion(seed, faultFreeTimes, true);
     const random = new SeededRandom(seed);
     const hosts = clientHosts.slice(0, endpointCount);
@@ -107,12 +115,20 @@ class FleetRun {
   async #drive(): Promise<void> {
     const { region, endpoints } = this.#fleet;
     const clients = this.#clients;
-    const tables = [...this.#relayed, ...this.#contended, saturated, ...this.#calm];
-    await Promise.all(tables.map((table) => clients.createTable(table)));
+    const tables = [...this.#overloaded, ...this.#calm];
+    const firstRateOf = (table: FleetTable): number =>
+      this.#relayed.includes(table) ? earlierRate : table.rate;
+    await Promise.all(
+      tables.map((each) => clients.createTable({ ...each, rate: firstRateOf(each) })),
+    );
     const calmTraffic = endpoints.all.map((endpoint, i) => this.#sendCalmTraffic(endpoint, i));
     // The last endpoint has never used these tables when its turn comes.
     for (const endpoint of endpoints.all.slice(0, -1))
       await Promise.all(this.#relayed.map((table) => clients.write(endpoint, table, 'put', 2)));
+    for (const [i, table] of this.#private.entries())
+      await clients.write(this.#endpointAfter(i), table, 'put', 2);
+    await Promise.all(this.#relayed.map((table) => clients.changeRate(table)));
+    await endpoints.wait(definitionCacheUs);
     await this.#overload(this.#relayed, endpoints.all.slice(0, 1));
     for (const [i, fault] of this.#faults.entries()) await this.#strike(fault, i);
     await Promise.all([
@@ -121,18 +137,32 @@ class FleetRun {
     ]);
     this.#calmFromUs = region.events.nowUs;
     this.#agreement.begin(this.#faults.flatMap(({ formerNode }) => formerNode ?? []));
-    await Promise.all([this.#overload(this.#contended, endpoints.all), this.#sendVolleys()]);
+    await Promise.all([
+      this.#overload(this.#contended, endpoints.all),
+      ...this.#private.map((table, i) => this.#overload([table], [this.#endpointAfter(i)])),
+      this.#sendVolleys(),
+    ]);
     endpoints.stopClients();
     await Promise.all(calmTraffic);
     await Promise.all(tables.map((table) => clients.readTable(table)));
   }
 
+  get #overloaded(): FleetTable[] {
+    return [...this.#relayed, ...this.#private, ...this.#contended, saturated];
+  }
+
+  /** The endpoint whose turn it is after a fault. */
+  #endpointAfter(faultIndex: number): SimulatedEndpoint {
+    return this.#fleet.endpoints.all[(faultIndex + 1) % endpointCount]!;
+  }
+
   async #strike(fault: FleetFault, index: number): Promise<void> {
     const { all } = this.#fleet.endpoints;
-    const heal = await fault.apply(this.#fleet);
+    const next = this.#endpointAfter(index);
+    const heal = await fault.apply(this.#fleet, next);
     const contended = this.#contended.filter((_, i) => i % this.#faults.length === index);
     await Promise.all([
-      this.#overload(this.#relayed, [all[(index + 1) % all.length]!]),
+      this.#overload([...this.#relayed, this.#private[index]!], [next]),
       this.#overload(contended, all),
     ]);
     heal?.();
@@ -193,11 +223,13 @@ class FleetRun {
     await Promise.all(sent);
   }
 
-  #allowance(): Allowance {
+  #allowanceOf(table: FleetTable): Allowance {
+    const isPrivate = this.#private.includes(table);
+    const faults = this.#faults.filter(({ isOfEstimates }) => !(isPrivate && isOfEstimates));
     const sumOf = (extra: 'extraBursts' | 'extraServers'): number =>
-      this.#faults.reduce((sum, fault) => sum + (fault[extra] ?? 0), 0);
+      faults.reduce((sum, fault) => sum + (fault[extra] ?? 0), 0);
     return {
-      endpoints: endpointCount,
+      endpoints: isPrivate ? 1 : endpointCount,
       bursts: 1 + sumOf('extraBursts'),
       servers: 1 + sumOf('extraServers'),
       serverChanges: this.#faults.length * this.#fleet.region.hosts.length,
@@ -208,9 +240,9 @@ class FleetRun {
     const clients = this.#clients;
     const { writes, history } = clients;
     const stored = writes.filter((write) => clients.isStored(write));
-    const exceededBounds = [...this.#relayed, ...this.#contended, saturated].map((table) => {
+    const exceededBounds = this.#overloaded.map((table) => {
       const own = stored.filter((write) => write.table === table);
-      return boundFailure(table, own, this.#allowance());
+      return boundFailure(table, own, this.#allowanceOf(table));
     });
     const calmWrites = writes.filter(({ table }) => this.#calm.includes(table));
     const failures = [

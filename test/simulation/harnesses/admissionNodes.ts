@@ -82,7 +82,7 @@ export const harness: Harness = {
   concurrent: true,
   required: [...goals, ...fleetGoals()],
   first: { tours: 0, seeds: 1, required: [...goals, ...fleetGoals(1)] },
-  // The sixth seed repeats the first load, so that `--tier rest` reaches every goal too.
-  fast: { tours: 0, seeds: 6 },
+  // The last seeds repeat the first load and the first faults, so that `--tier rest` reaches every goal too.
+  fast: { tours: 0, seeds: 7 },
   long: { tours: 0, seeds: 200 },
 };
