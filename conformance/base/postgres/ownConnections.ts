@@ -9,7 +9,7 @@
  * - An import, and the work that it began, may read. A write is stopped, and gets no answer, because a
  *   rejection might end the process. One that may set up an external store is sent, and reported as a gap.
  * - The calls of an external store may do anything, and open their database to the background work.
- * - During a run, work without any of these contexts counts as that of an import, unless a test awaits it.
+ * - During a run, work without any of these contexts counts as that of an import, unless a test gives it to `pg`.
  *
  * Invariant: in the user's own thread, the watchers are installed only during a run or an import, or
  * once Bisim itself has imported code with a scratch database there.
@@ -32,7 +32,7 @@ import { interceptAddOns } from './confinement/nativeClients.ts';
 import { Patches } from './confinement/patches.ts';
 import { isEvidentWrite } from './confinement/readOnlySql.ts';
 import { RedirectedEnvironment } from './confinement/realEnvironment.ts';
-import { TestStatements } from './confinement/testStatements.ts';
+import { isSendingForTest } from './confinement/testStatements.ts';
 import { allowOnlyReads, allowScratch, connectionRefusal, targetText } from './confinement/use.ts';
 import type { Address, Answer, Interceptor, Stop, Stopper, Use } from './confinement/use.ts';
 import type { UnconfinedWatcher } from './confinement/unconfinedChildren.ts';
@@ -150,7 +150,6 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
   /** What external stores have used. A client sends queued statements in any context. */
   readonly #externalDatabases = new Set<string>();
   readonly #externalSockets = new WeakSet<object>();
-  readonly #testStatements = new TestStatements();
   readonly #addOns = new Set<string>();
   #addOnPatches: Patches | undefined;
   #watchers: Watchers | undefined;
@@ -410,10 +409,8 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
     }
     const closing = this.#closingTenant();
     if (closing !== undefined) return this.#interceptClose(closing, use);
-    // A statement may wait in a pool until there is a tenant.
-    const isOfTest = this.#testStatements.includes(use);
     const tenant = this.#backgroundTenant();
-    return tenant && this.#interceptBackground(tenant, use, isOfTest);
+    return tenant && this.#interceptBackground(tenant, use);
   }
 
   #interceptInstance(host: StoreHost, use: Use): Answer {
@@ -439,7 +436,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
     return true;
   }
 
-  #interceptBackground(tenant: Tenant, use: Use, isOfTest: boolean): Answer {
+  #interceptBackground(tenant: Tenant, use: Use): Answer {
     const { code } = tenant;
     if (use.text === undefined || this.#isOfExternalStore(use)) return undefined;
     if (isDeferredByExternalStore(code, use.address())) return undefined;
@@ -455,7 +452,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
       else code.noteUnguarded(`${connection} that an import used before \`scratchDatabase\``);
       return undefined;
     }
-    if (isOfTest) {
+    if (isSendingForTest()) {
       code.noteUnguarded(`${connection} that a concurrent test used`);
       return undefined;
     }

@@ -7,6 +7,7 @@ import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
 import { Socket } from 'node:net';
 import type { Patches } from './confinement/patches.ts';
+import { handleStatement, isCalledByTest } from './confinement/testStatements.ts';
 import type { Address, Interceptor } from './confinement/use.ts';
 
 /** Marks the adapter's own clients and sockets, for every copy of this package. */
@@ -54,11 +55,19 @@ function wrapConnecting(
     return function (...args) {
       const isOurs = adapterMark in (this.Client ?? this);
       const text = name === 'query' ? textOf(args[0]) : undefined;
-      const refusal = isOurs
-        ? undefined
-        : intercept({ address: () => addressOf(this), text })?.refusal;
-      if (refusal === undefined) return original.apply(this, args);
+      if (isOurs) return original.apply(this, args);
+      const isOfTest = isCalledByTest();
+      const use = { address: () => addressOf(this), text };
+      const refusal = handleStatement(isOfTest, () => intercept(use))?.refusal;
       const callback = args.at(-1);
+      if (refusal === undefined) {
+        // A pool sends a statement from the callback that it gives to its own `connect`.
+        const isSender =
+          name === 'connect' && this.Client !== undefined && typeof callback === 'function';
+        const send = (...results: unknown[]): unknown =>
+          handleStatement(isOfTest, () => (callback as (...all: unknown[]) => unknown)(...results));
+        return handleStatement(isOfTest, () => original.apply(this, isSender ? [send] : args));
+      }
       if (typeof callback !== 'function') return refusal;
       const release = (): void => undefined;
       refusal.catch((error: unknown) => process.nextTick(callback, error, undefined, release));
@@ -69,6 +78,7 @@ function wrapConnecting(
 
 /** `query` calls this method at once, for every form of its arguments, even if it was bound earlier. */
 function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor): void {
+  const isOfTest = new WeakMap<QueuedQuery, boolean>();
   patches.wrap<Internals>(prototype, '_pulseQueryQueue', (original) => {
     return function () {
       const queue = adapterMark in this ? [] : (this._queryQueue ?? this.queryQueue ?? []);
@@ -77,7 +87,8 @@ function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor):
       const socket = this.connection?.stream instanceof Socket ? this.connection.stream : undefined;
       if (socket !== undefined) clientAddresses.set(socket, this);
       const use = { address: () => this, text: textOf(latest), isOpaque: socket === undefined };
-      const refusal = intercept(use)?.refusal;
+      if (!isOfTest.has(latest)) isOfTest.set(latest, isCalledByTest());
+      const refusal = handleStatement(isOfTest.get(latest)!, () => intercept(use))?.refusal;
       if (refusal !== undefined) {
         queue.pop();
         // A client that gets no answer is never released, and would keep the process alive.
@@ -87,7 +98,8 @@ function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor):
           latest.handleError(error, this.connection);
         });
       }
-      return original.call(this);
+      // This sends the first statement of the queue, if the connection is free.
+      return handleStatement(isOfTest.get(queue[0]!) === true, () => original.call(this));
     };
   });
 }

@@ -1,26 +1,36 @@
 /**
  * Recognizes the statements of the tests that run beside a binding in a runner's thread. They keep their
- * connections, as 0.5.0 has promised. The evidence is a stack that begins in a test's own function, which
- * that of a timer never does, even if a test has set the timer.
+ * connections, as 0.5.0 has promised.
+ *
+ * Invariant: A statement is judged once, by the stack on which it is given to `pg`. That must begin in a
+ * test's own function, which a timer's does not, even if a test has set the timer. `pg` may send it from
+ * any other stack, such as that of a test which releases a client, so pgCalls.ts carries the answer along.
  */
 import { captureSite, userPlacesOf } from '../../runtime/callSites.ts';
-import { currentRun, type GuardedRun } from '../../runtime/guardedRun.ts';
+import { currentRun } from '../../runtime/guardedRun.ts';
 import { thread } from '../../runtime/storeHost.ts';
-import type { Use } from './use.ts';
 
-export class TestStatements {
-  readonly #texts = new WeakMap<GuardedRun, Set<string>>();
+/** Defined while `pg` synchronously handles a statement that has been judged. */
+let isOfTest: boolean | undefined;
 
-  /** Call this while the statement is being sent. */
-  includes({ text }: Use): boolean {
-    const [run] = thread.runs;
-    if (text === undefined || run === undefined || currentRun() !== undefined) return false;
-    const texts = this.#texts.get(run) ?? new Set();
-    const outermost = userPlacesOf(captureSite(captureSite)).at(-1);
-    // A pool passes a statement on from a callback, where the stack has lost the caller.
-    if (outermost === undefined) return texts.has(text);
-    if (!run.isInTestFunction(outermost)) return false;
-    if (text !== '') this.#texts.set(run, texts.add(text));
-    return true;
+export const isSendingForTest = (): boolean => isOfTest === true;
+
+/** Call this when `pg` is given a statement. */
+export function isCalledByTest(): boolean {
+  if (isOfTest !== undefined) return isOfTest;
+  const [run] = thread.runs;
+  if (run === undefined || currentRun() !== undefined) return false;
+  const { stack = '' } = captureSite(isCalledByTest);
+  const outermost = userPlacesOf({ stack }).at(-1);
+  return outermost !== undefined && run.isInTestFunction(outermost);
+}
+
+export function handleStatement<T>(isTests: boolean, work: () => T): T {
+  const outer = isOfTest;
+  isOfTest = isTests;
+  try {
+    return work();
+  } finally {
+    isOfTest = outer;
   }
 }

@@ -246,7 +246,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
         import pg from 'pg'; import { replayBinding } from 'bisim'; import { races } from './plainRaces.js';
         ${runner === 'Jest' ? '' : `import { describe, it } from '${isTyped ? 'vitest' : 'node:test'}';`}
         ${isTyped ? 'interface Erased {\n\n\n}' : ''}
-        const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });
+        const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true, max: 1 });
         const write = async () => void (await pool.query('CREATE TABLE later (); DROP TABLE later'));
         let isRunning = true;
         describe('both', ${runner === 'node:test' ? '{ concurrency: true }, ' : ''}() => {
@@ -272,6 +272,11 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
       };
       expect(await resultOf('await write()')).toMatch(/^\["ok".*that a concurrent test used/);
       expect(await resultOf('setTimeout(() => isRunning && write())')).toMatch(/it was stopped/);
+      // The timer's statement waits for the pool's only client, and so is sent when the test releases that.
+      const releases = `{ const client = await pool.connect();
+        setTimeout(() => pool.query('WITH i AS (INSERT INTO notes VALUES (1)) SELECT'));
+        await sleep(5); client.release(); while (isRunning) await sleep(5); }`;
+      expect(await resultOf(releases)).toMatch(/its query writes/);
     });
   }
 
