@@ -19,11 +19,12 @@
 (* Omitted:                                                                *)
 (* - Reports in flight. A report arrives at once or never, so the delay of *)
 (*   a real one counts as time for which its grants are unreported.        *)
+(* - Lost capacity. Nothing here bounds a level from below.                *)
 (* - Tokens that routers return, and changes of the rate.                  *)
 (* - Routers that reach no server. They spend from an estimate, to which   *)
 (*   this bound does not apply.                                            *)
 (* - Servers that join or leave. One that joins is one that restarts, and  *)
-(*   one that leaves is no longer asked.                                   *)
+(*   one that leaves gets reports for as long as it runs.                  *)
 (***************************************************************************)
 EXTENDS Integers, FiniteSets
 
@@ -33,7 +34,8 @@ CONSTANTS
   BucketCap,     \* the capacity of the bucket
   Chunk,         \* the maximum number of tokens in one grant
   ReportAt,      \* a server with this many unreported tokens must report them
-  OverdraftMax,  \* a level never falls further below zero
+  OverdraftMax,  \* the most by which reports lower a level below their own,
+                 \* or below zero
   FaultsMax      \* bounds the faults of a model
 
 \* The most tokens that the other servers can have granted without a report.
@@ -110,10 +112,16 @@ HasNews(s) == level[s] < BucketCap \/ unreported[s] > 0
 (***************************************************************************)
 IsCopy(s) == ~isGranter[s] /\ unreported[s] = 0
 
+(***************************************************************************)
+(* Reports that were held up arrive together, when the refill has long     *)
+(* replaced their grants. So a deduction stops at this level.              *)
+(***************************************************************************)
+Floor(s) == Max(0, level[s]) - OverdraftMax
+
 \* The level of server t once it has received a report of s.
 LevelAfter(t, s) ==
   IF IsCopy(s) /\ level[t] < BucketCap THEN level[t]
-  ELSE Max(-OverdraftMax, Min(level[t] - unreported[s], level[s]))
+  ELSE Min(level[s], Max(level[t] - unreported[s], Min(level[t], Floor(s))))
 
 \* Server s reports its level and its latest grants, and `receivers` get that.
 Deliver(s, receivers) ==
@@ -132,10 +140,11 @@ Fault(s) ==
   /\ faults' = faults + 1
   /\ unheard' = unheard + unreported[s]
 
-\* A report that would overdraw a level too far counts as a lost one.
+\* A report whose deduction stops at the floor counts as a lost one.
 Report(s) ==
   /\ Deliver(s, Servers \ {s})
-  /\ IF \E t \in Servers \ {s} : level[t] - unreported[s] < -OverdraftMax
+  /\ IF /\ unreported[s] > 0
+        /\ \E t \in Servers \ {s} : level[t] - unreported[s] < Floor(s)
      THEN Fault(s) ELSE UNCHANGED <<faults, unheard>>
 
 \* A report of s does not reach t.

@@ -100,7 +100,14 @@ class TermsRun {
     const nowMs = (): number => Math.round(this.#tick * limits.tickSeconds * 1_000);
     for (const node of nodes) {
       const admission = new NodeAdmission({
-        ...{ node, servers: [], isFresh: true, clock: { nowMs } as Clock, wallMs: nowMs },
+        ...{
+          node,
+          servers: [],
+          leaving: [],
+          isFresh: true,
+          clock: { nowMs } as Clock,
+          wallMs: nowMs,
+        },
         send: (to, _group, message) => this.#deliver(node, to, message),
         nodeOf: (_group, replica) => replica.replace('replica on ', ''),
       });

@@ -35,10 +35,7 @@ const lowWaterMs = requestIntervalMs;
 const onDemandSeconds = 5;
 /** A server reports its grants to the others once they are worth this much of the rate. */
 const unreportedMs = 1_000;
-/**
- * Servers that have granted the same tokens repay at most this much of the rate. Reports that were held up
- * arrive together, and would otherwise stall the table for as long as they were late.
- */
+/** Servers that have granted the same tokens repay at most this much of the rate. */
 const overdraftMs = 4_000;
 /** How often within one burst period a server may start full for a router that reports no level. */
 export const restartBudget = 1;

@@ -21,6 +21,8 @@ export interface TokenServerOptions {
   readonly node: string;
   /** The storage nodes of this node's config, without those that are leaving. */
   readonly servers: readonly ServerAddress[];
+  /** The other storage nodes. They get reports too, because endpoints may ask them until they stop. */
+  readonly leaving: readonly string[];
   /** Whether the region is new, so that there is no level to learn. */
   readonly isFresh: boolean;
   readonly nowMs: () => number;
@@ -49,8 +51,8 @@ export class TokenServer {
     const ids = servers.map(({ id }) => id);
     this.#options = options;
     this.#ringDigest = digestOf(ids);
-    this.#others = ids.filter((id) => id !== node);
-    this.#awaited = new Set(isFresh ? [] : this.#others);
+    this.#others = [...ids, ...options.leaving].filter((id) => id !== node);
+    this.#awaited = new Set(isFresh ? [] : ids.filter((id) => id !== node));
     this.#buckets = new TableBuckets({
       run: randomName(),
       nowMs,

@@ -107,6 +107,9 @@ export class StorageNode {
     this.admission = new NodeAdmission({
       node: options.node,
       servers: stayingNodes(options.region.nodes),
+      leaving: options.region.nodes
+        .filter(({ role, leaving }) => role === 'storage' && leaving === true)
+        .map(({ id }) => id),
       isFresh: options.fresh,
       clock: options.clock,
       wallMs: options.wallMs ?? nowMs,

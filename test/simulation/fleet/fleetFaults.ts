@@ -35,7 +35,9 @@ export interface FleetFault {
 const pollUs = 100_000;
 const downtimeUs = 1_000_000;
 /** A restarted node waits for the others' levels for longer than this. */
-const lateConnectionUs = 1_500_000;
+const lateConnectionUs = 2_500_000;
+/** By then the restarted nodes have connected to each other. */
+const listeningUs = 500_000;
 /** Twice this is more than an endpoint waits for a token server. */
 const slowLinkUs = 140_000;
 
@@ -115,7 +117,8 @@ const leaving: FleetFault = {
     const config = { ...region.config, nodes };
     await restartInTurn(fleet, config);
     restartEndpoint(random.pick(endpoints.all), config);
-    switchOffSpareNode(region);
+    // The node keeps its config, and runs until its replicas have moved.
+    return () => switchOffSpareNode(region);
   },
 };
 
@@ -155,7 +158,7 @@ export const fleetFaults = {
       region.events.schedule(lateConnectionUs, cutLinks(region, links));
       for (const node of others) region.kill(node);
       for (const node of others) region.start(node);
-      await endpoints.wait(lateConnectionUs / 3);
+      await endpoints.wait(listeningUs);
     },
   },
   'partitions among nodes': {

@@ -47,7 +47,8 @@ const volleyPauseUs = 150_000;
 /** The first rate of the relayed tables. An endpoint caches a table's definition for a second. */
 const earlierRate = 200;
 const definitionCacheUs = 1_000_000;
-const calmRate = 100;
+/** Four times their load, but too low to pay for simultaneous writes without the burst capacity. */
+const calmRate = 20;
 const calmPauseUs = 400_000;
 /** An overload ends at this many throttled writes, or after twice as many writes as a full bucket pays for. */
 const throttledMin = 3;
@@ -83,7 +84,9 @@ class FleetRun {
     this.#plan = plans[(seed + plans.length - 1) % plans.length]!;
     this.#faults = this.#plan.map((name) => fleetFaults[name]);
     this.#private = this.#plan.map((_, i) => ({ name: `private${i}`, rate: 1 }));
-    const region = new SimulatedRegion(seed, faultFreeTimes, true);
+    // With the shorter lease, a group serves again before a restarted token server stops waiting.
+    const leaseMs = seed % 2 === 0 ? faultFreeTimes.leaseMs / 2 : faultFreeTimes.leaseMs;
+    const region = new SimulatedRegion(seed, { ...faultFreeTimes, leaseMs }, true);
     const random = new SeededRandom(seed);
     const hosts = clientHosts.slice(0, endpointCount);
     const endpoints = new Endpoints({ region, random, hosts, hasDedicatedGroups: false });

@@ -93,10 +93,12 @@ function withFault(system: System, s: string): System | undefined {
   return { ...system, faults: system.faults + 1, unheard };
 }
 
-const overdrawsTooFar = ({ servers, setup }: System, s: string): boolean =>
-  Object.entries(servers).some(
-    ([t, { bucket }]) => t !== s && bucket - servers[s]!.unreported < -setup.overdraftMax,
-  );
+function stopsAtFloor({ servers, setup }: System, s: string): boolean {
+  const { bucket: level, unreported } = servers[s]!;
+  const floor = Math.max(0, level) - setup.overdraftMax;
+  const others = Object.entries(servers).filter(([t]) => t !== s);
+  return unreported > 0 && others.some(([, { bucket }]) => bucket - unreported < floor);
+}
 
 function stopLearning(system: System, s: string): System | undefined {
   const { setup, servers } = system;
@@ -135,7 +137,7 @@ export const tokenFleet = defineBinding<System>({
     Observe: (system, { s, seen }: { s: string; seen: number }) =>
       withServer(system, s, fleet.observe(system.servers[s]!, { seen })),
     Report: (system, { s }: { s: string }) => {
-      const counted = overdrawsTooFar(system, s) ? withFault(system, s) : system;
+      const counted = stopsAtFloor(system, s) ? withFault(system, s) : system;
       return counted && report(counted, s);
     },
     LoseReport: (system, { s, t }: { s: string; t: string }) => {

@@ -11,9 +11,10 @@ const running = new Map<string, TokenServer>();
 let nowMs: number;
 let heldMessages: (() => void)[] | undefined;
 
-function start(node: string, isFresh: boolean) {
+function start(node: string, isFresh: boolean, leaving: string[] = []) {
+  const staying = servers.filter(({ id }) => !leaving.includes(id));
   const server = new TokenServer({
-    ...{ node, servers, isFresh, nowMs: () => nowMs },
+    ...{ node, servers: staying, leaving, isFresh, nowMs: () => nowMs },
     send(to, message) {
       const deliver = () =>
         running.get(to)!.receive(decodeFleetMessage(JSON.stringify(message))!, node);
@@ -76,6 +77,33 @@ it('repays tokens that two servers have both granted, but for at most four secon
   expect(ask('n1', 1_000)!.tokens).toBe(0);
   nowMs = 5_000;
   expect(ask('n1', 1_000)!.tokens).toBe(1_000);
+});
+
+it('reports to a node that is leaving, but does not wait for it', () => {
+  start('n1', false, ['n3']);
+  running.get('n2')!.onConnected('n1');
+  expect(['n1', 'n3'].map((id) => ask(id, fullBucket)!.tokens)).toEqual([fullBucket, 0]);
+});
+
+it('keeps its burst if the reports of ten minutes arrive together', () => {
+  heldMessages = [];
+  for (; nowMs < 600_000; nowMs += 1_000) ask('n1', 1_000);
+  for (const deliver of heldMessages) deliver();
+  expect(ask('n2', fullBucket)!.tokens).toBe(fullBucket - 5_000);
+});
+
+it('neither loses the burst nor prolongs an overdraft when the rate is lowered', () => {
+  ask('n1', 900_000, { units: 1_000 });
+  ask('n1', 1_000);
+  expect(ask('n2', fullBucket)!.tokens).toBeGreaterThanOrEqual(fullBucket - 5_000);
+
+  const other = { bucket: 'write u' };
+  heldMessages = [];
+  for (const id of ['n1', 'n2']) ask(id, 1_000 * fullBucket, { ...other, units: 1_000 });
+  for (const deliver of heldMessages) deliver();
+  expect(ask('n1', 1_000, other)!.tokens).toBe(0);
+  nowMs = 5_000;
+  expect(ask('n1', 1_000, other)!.tokens).toBe(1_000);
 });
 
 it('raises the level of the others by the tokens that a router returns', () => {

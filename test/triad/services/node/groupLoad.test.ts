@@ -46,7 +46,7 @@ it.each([
   async (isEventual, units, isHot) => {
     const clock = new SimulatedClock();
     const admission = new NodeAdmission({
-      ...{ node: 'n1', servers: [], isFresh: true, clock, wallMs: clock.nowMs },
+      ...{ node: 'n1', servers: [], leaving: [], isFresh: true, clock, wallMs: clock.nowMs },
       ...{ send: () => undefined, nodeOf: () => '' },
     });
     const members = ['a', 'b', 'c'];
