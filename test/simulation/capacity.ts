@@ -39,6 +39,7 @@ import { Endpoints } from './endpoints.ts';
 import { clientHosts } from './faults.ts';
 import { isThrottled } from './fleet/fleetClients.ts';
 import { SeededRandom } from './seededRandom.ts';
+import { choiceOfSeed } from './seedTurns.ts';
 import type { EndpointResponse } from './simulatedEndpoint.ts';
 import { SimulatedRegion } from './simulatedRegion.ts';
 import { WrongResponse } from './tables/plan.ts';
@@ -96,7 +97,7 @@ const partitionExceedingLoad: Load = {
   durationUs: 3_000_000,
   servedMin: { 'table write': 2_000 },
 };
-/** Seeds start at 1. The first tier runs the first load. */
+/** The first tier runs the first load. */
 const loads: readonly Load[] = [
   {
     ...tableExhaustingLoad,
@@ -313,7 +314,7 @@ class Overload {
   #hasSeenReport = false;
 
   constructor(seed: number, isEnforced: boolean) {
-    const load = (this.#load = loads[(seed + loads.length - 1) % loads.length]!);
+    const load = (this.#load = choiceOfSeed(loads, seed));
     const random = (this.#random = new SeededRandom(seed));
     const region = (this.#region = new SimulatedRegion(seed, faultFreeTimes));
     this.#isEnforced = isEnforced;

@@ -67,7 +67,7 @@ async function crashInTurn(fleet: Fleet): Promise<void> {
   }
 }
 
-function restartEndpoint(endpoint: SimulatedEndpoint, config = endpoint.config): void {
+export function restartEndpoint(endpoint: SimulatedEndpoint, config = endpoint.config): void {
   endpoint.kill();
   endpoint.config = config;
   endpoint.start();

@@ -18,15 +18,16 @@ import { partitionUnits } from '../capacityLimits.ts';
 import { Endpoints } from '../endpoints.ts';
 import { clientHosts } from '../faults.ts';
 import { SeededRandom } from '../seededRandom.ts';
+import { choiceOfSeed } from '../seedTurns.ts';
 import type { SimulatedEndpoint } from '../simulatedEndpoint.ts';
 import { SimulatedRegion } from '../simulatedRegion.ts';
 import { AgreementWatch } from './agreementWatch.ts';
 import { boundFailure, historyFailure, serviceFailure, type Allowance } from './fleetChecks.ts';
 import { FleetClients, writeKinds, type FleetTable } from './fleetClients.ts';
-import { fleetFaults } from './fleetFaults.ts';
+import { fleetFaults, restartEndpoint } from './fleetFaults.ts';
 import type { Fleet, FleetFault, FleetFaultName } from './fleetFaults.ts';
 
-/** Seeds start at 1. The first tier runs the first plan. */
+/** The first tier runs the first plan. */
 const plans: readonly (readonly FleetFaultName[])[] = [
   ['nodes that join', 'endpoints cut off from nodes'],
   ['rolling restarts', 'nodes that leave'],
@@ -81,7 +82,7 @@ class FleetRun {
   #pacedUntilUs = 0;
 
   constructor(seed: number) {
-    this.#plan = plans[(seed + plans.length - 1) % plans.length]!;
+    this.#plan = choiceOfSeed(plans, seed);
     this.#faults = this.#plan.map((name) => fleetFaults[name]);
     this.#private = this.#plan.map((_, i) => ({ name: `private${i}`, rate: 1 }));
     // With the shorter lease, a group serves again before a restarted token server stops waiting.
@@ -133,6 +134,8 @@ class FleetRun {
     await Promise.all(this.#relayed.map((table) => clients.changeRate(table)));
     await endpoints.wait(definitionCacheUs);
     await this.#overload(this.#relayed, endpoints.all.slice(0, 1));
+    // Otherwise it would keep telling the servers the levels, while it repays its debts.
+    restartEndpoint(endpoints.all[0]!);
     for (const [i, fault] of this.#faults.entries()) await this.#strike(fault, i);
     await Promise.all([
       this.#overload([saturated], endpoints.all.slice(0, 1), exhaustingUnits),
@@ -232,7 +235,8 @@ class FleetRun {
     const sumOf = (extra: 'extraBursts' | 'extraServers'): number =>
       faults.reduce((sum, fault) => sum + (fault[extra] ?? 0), 0);
     return {
-      endpoints: isPrivate ? 1 : endpointCount,
+      // The first endpoint counts twice, because it forgets its debts when it restarts.
+      endpoints: isPrivate ? 1 : endpointCount + 1,
       bursts: 1 + sumOf('extraBursts'),
       servers: 1 + sumOf('extraServers'),
       serverChanges: this.#faults.length * this.#fleet.region.hosts.length,
