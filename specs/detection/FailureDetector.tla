@@ -14,6 +14,10 @@
 (* Otherwise two followers could keep reassuring each other about a dead   *)
 (* leader forever.                                                         *)
 (*                                                                         *)
+(* A follower cannot tell a lost answer from a slow one. It repeats an     *)
+(* open question under the same number, so that an answer counts however   *)
+(* long it takes, and no timeout has to match the network.                 *)
+(*                                                                         *)
 (* Omitted, and why that is safe:                                          *)
 (* - The election itself. Replication is safe whenever elections start,    *)
 (*   and this module is about elections that start needlessly or never. It *)
@@ -31,7 +35,7 @@ CONSTANTS
   BadLinks,      \* the links <<from, to>> that may be cut and healed
   Timeout,       \* the time without a heartbeat until a follower suspects the leader
   Interval,      \* the time between heartbeats
-  QuestionMax,   \* a bound on the rounds of questions per follower
+  QuestionMax,   \* a bound on the distinct questions per follower
   CrashMax       \* 1 if the leader may crash, and otherwise 0
 
 Followers == Replicas \ {Leader}
@@ -121,20 +125,22 @@ ReceiveHeartbeat(r) ==
 
 (***************************************************************************)
 (* For a whole timeout, follower r has had neither a heartbeat nor a       *)
-(* peer's reassurance, so it asks its peers. The question gets a new       *)
-(* number, because answers to older questions are stale.                   *)
+(* peer's reassurance, so it asks its peers. A new question gets a new     *)
+(* number, because the leader has shown a sign of life since the last one. *)
+(* An open question may be repeated at any time, and keeps its answers.    *)
 (***************************************************************************)
 Ask(r) ==
   /\ phase[r] # "electing"
   /\ left[r] = 0
-  /\ question[r] < QuestionMax
+  /\ IF phase[r] = "asking"
+     THEN UNCHANGED <<question, steady>>
+     ELSE /\ question[r] < QuestionMax
+          /\ question' = [question EXCEPT ![r] = @ + 1]
+          /\ steady' = [steady EXCEPT ![r] = {p \in Peers(r) : Hears(p)}]
   /\ phase' = [phase EXCEPT ![r] = "asking"]
-  /\ question' = [question EXCEPT ![r] = @ + 1]
-  /\ silent' = [silent EXCEPT ![r] = {}]
   /\ messages' = messages \cup OnWorkingLinks(r,
-       [type: {"Question"}, from: {r}, to: Peers(r), number: {question[r] + 1}])
-  /\ steady' = [steady EXCEPT ![r] = {p \in Peers(r) : Hears(p)}]
-  /\ UNCHANGED <<alive, due, left, heard, cut>>
+       [type: {"Question"}, from: {r}, to: Peers(r), number: {question'[r]}])
+  /\ UNCHANGED <<alive, due, left, heard, silent, cut>>
 
 \* Peer p answers whether it has received a heartbeat recently itself.
 Answer(p) ==
@@ -248,7 +254,8 @@ HeardProp ==
   [][\A r \in Followers : heard'[r] > heard[r] =>
        \E m \in messages \ messages' : m.type = "Heartbeat" /\ m.to = r]_vars
 
-\* If the leader crashes, some follower eventually starts an election.
+\* If the leader crashes, some follower eventually starts an election, even if
+\* every question is repeated before its answer arrives.
 ElectedProp ==
   ~alive ~> \E r \in Followers : phase[r] = "electing"
 =============================================================================

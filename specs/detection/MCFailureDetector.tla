@@ -24,6 +24,11 @@ BToC == {<<"b", "c">>}
 \* receives heartbeats and while it does not.
 OnlyBAsks == question["c"] = 0 /\ phase["b"] # "electing"
 
+\* A further constraint for that model. The search does not continue while a
+\* repeated question overlaps an earlier answer to it, which other models cover.
+NoOverlap ==
+  \A m, n \in messages \ Heartbeats : m.number = n.number => m = n
+
 \* Like OnlyBAsks, but the search continues after b has started an election.
 CNeverAsks == question["c"] = 0
 

@@ -43,7 +43,7 @@ export interface Setup {
   readonly timeout: number;
   /** The time between heartbeats. */
   readonly interval: number;
-  /** The most questions that a follower may ask. */
+  /** The most distinct questions that a follower may ask. */
   readonly questionMax: number;
 }
 export interface QuestionMessage {
@@ -123,15 +123,18 @@ export function receiveHeartbeat(state: Follower, setup: Setup): Step<Follower> 
   return { state: { ...resetTimeout(state, setup), heard: setup.timeout }, outputs: [] };
 }
 
-/** A follower asks its peers after a whole timeout without a heartbeat or a peer's confirmation. */
+/**
+ * A follower asks its peers after a whole timeout without a heartbeat or a peer's confirmation. An
+ * open question is repeated under its number, because its answers may be slow and not lost.
+ */
 export function ask(state: Follower, setup: Setup): Step<Follower> | undefined {
   const { phase, left, question } = state;
   if (phase === 'electing' || left > 0) return undefined;
-  if (question >= setup.questionMax) return undefined;
-  const number = question + 1;
+  const number = phase === 'asking' ? question : question + 1;
+  if (number > setup.questionMax) return undefined;
   const from = setup.self;
   return {
-    state: { ...state, phase: 'asking', question: number, silent: [] },
+    state: { ...state, phase: 'asking', question: number },
     outputs: peersOf(setup).map((to) => ({
       kind: 'send',
       message: { type: 'Question', from, to, number },

@@ -72,7 +72,8 @@ export class DetectionDuty implements Duty {
     // The number 0 marks a probe by a replica that cannot lead, which starts no election.
     if (message.type !== 'question' || message.number === 0) return undefined;
     this.#isElecting = false;
-    this.#question = { number: message.number, silent: new Set() };
+    if (message.number !== this.#question?.number)
+      this.#question = { number: message.number, silent: new Set() };
     return this.#hearsLeader ? `suspects its leader ${this.#silence}` : undefined;
   }
 

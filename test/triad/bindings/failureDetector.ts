@@ -82,6 +82,7 @@ function sendHeartbeat(world: World): World | undefined {
 
 function askPeers(world: World, r: string): World | undefined {
   const next = applyStep(world, r, ask(lookUp(world.followers, r), lookUp(world.bounds.setups, r)));
+  if (lookUp(world.followers, r).phase === 'asking') return next;
   const hearsLeader = (p: string): boolean => lookUp(world.followers, p).heard > 0;
   const peersHearingLeader = world.bounds.followers.filter((p) => p !== r && hearsLeader(p));
   return next && { ...next, steady: { ...world.steady, [r]: peersHearingLeader } };

@@ -54,6 +54,8 @@ export interface ProcessRegion {
 
 export interface ProcessRegionOptions {
   readonly groups: number;
+  /** Default: one second, which is half of triad's default. */
+  readonly leaseMs?: number;
   /** Returns the path of the config file for a process, so that a test can give each its own. */
   readonly configOf?: NonNullable<DevRegionOptions['configOf']>;
   readonly hosts?: NonNullable<DevRegionOptions['hosts']>;
@@ -94,7 +96,7 @@ async function waitForRegionIdentity({ region }: DevRegion): Promise<void> {
 export async function startProcessRegion(options: ProcessRegionOptions): Promise<ProcessRegion> {
   assertBuildIsFresh();
   const folder = mkdtempSync(join(tmpdir(), 'triad-process-'));
-  const { program = main, prepare, environment, ...layout } = options;
+  const { program = main, prepare, environment, leaseMs = 1_000, ...layout } = options;
   await prepare?.(folder);
   // Use a free port, because other test files and test runs start regions concurrently.
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
@@ -103,7 +105,7 @@ export async function startProcessRegion(options: ProcessRegionOptions): Promise
     controlPort,
     folder,
     inMemory: false,
-    leaseMs: 1_000,
+    leaseMs,
     logger: pino({ level: 'silent' }),
     program: [process.execPath, program],
     environment: { TRIAD_LOG: 'silent', ...environment },

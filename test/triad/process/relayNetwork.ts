@@ -1,5 +1,5 @@
 /**
- * A network between a region's nodes that tests can partition. Each node reaches each other node
+ * A network between a region's nodes that tests can partition or slow down. Each node reaches each other node
  * through a dedicated TCP relay. A relay that is cut stops forwarding but keeps its connections
  * open, like a network that drops packets.
  */
@@ -14,6 +14,8 @@ interface Relay {
   readonly sockets: Set<Socket>;
   readonly port: number;
   isCut: boolean;
+  /** The delay in each direction. */
+  delayMs: number;
 }
 
 export interface RelayNetwork {
@@ -27,6 +29,8 @@ export interface RelayNetwork {
   cutBothWays(a: string, b: string): void;
   healBothWays(a: string, b: string): void;
   healAll(): void;
+  /** Gives every link this round trip. It must not shrink, or data would be reordered. */
+  slowAll(roundTripMs: number): void;
   close(): Promise<void>;
 }
 
@@ -70,6 +74,9 @@ export async function createRelayNetwork(folder: string): Promise<RelayNetwork> 
     healAll() {
       for (const link of relays.values()) setCut(link, false);
     },
+    slowAll(roundTripMs) {
+      for (const link of relays.values()) link.delayMs = roundTripMs / 2;
+    },
     async close() {
       for (const { server, sockets } of relays.values()) {
         for (const socket of sockets) socket.destroy();
@@ -88,7 +95,10 @@ function startRelay(target: () => { host: string; port: number } | undefined): P
       [to, from],
     ] as const) {
       sockets.add(source);
-      source.on('data', (bytes) => destination.write(bytes));
+      source.on('data', (bytes) => {
+        if (newRelay.delayMs === 0) destination.write(bytes);
+        else setTimeout(() => destination.write(bytes), newRelay.delayMs);
+      });
       source.on('error', () => destination.destroy());
       source.on('close', () => {
         sockets.delete(source);
@@ -97,7 +107,7 @@ function startRelay(target: () => { host: string; port: number } | undefined): P
       if (newRelay.isCut) source.pause();
     }
   });
-  const newRelay: Relay = { server, sockets, port: 0, isCut: false };
+  const newRelay: Relay = { server, sockets, port: 0, isCut: false, delayMs: 0 };
   return new Promise((resolve) => {
     server.listen(0, '127.0.0.1', () => {
       const bound = server.address();

@@ -66,8 +66,13 @@ describe('ReceiveHeartbeat', () => {
 
 describe('Ask', () => {
   it('asks all peers except the leader, with a new question number', () => {
-    const step = ask({ ...askingFollower, silent: ['b'] }, setup);
+    const step = ask({ ...timedOutFollower, question: 2 }, setup);
     expect(step?.state).toMatchObject({ question: 3, silent: [] });
+    expect(step?.outputs).toHaveLength(3);
+  });
+  it('repeats an open question under its number, and keeps its answers', () => {
+    const step = ask({ ...askingFollower, silent: ['b'] }, setup);
+    expect(step?.state).toMatchObject({ question: 2, silent: ['b'] });
     expect(step?.outputs).toHaveLength(3);
   });
   it('is disabled while the follower or one of its peers hears the leader', () => {

@@ -73,6 +73,30 @@ describe('two followers', () => {
   );
 });
 
+describe('a follower whose peer answers slowly', () => {
+  it.each([10, 500, 1_000, 5_000])('campaigns after one round trip of %i ms', (roundTripMs) => {
+    const answers = new Map<number, Answer>();
+    let campaignMs: number | undefined;
+    let nowMs = 0;
+    const follower = new LeaderFailureDetector({
+      self: 'a',
+      members,
+      candidates: members,
+      times: timeouts,
+      nowMs,
+      sendQuestion: ({ number }) =>
+        answers.set(nowMs + roundTripMs, { type: 'answer', from: 'b', number, hears: false }),
+      elect: () => (campaignMs ??= nowMs),
+    });
+    for (; nowMs < timeoutMs; nowMs += 10) {
+      follower.tick(nowMs);
+      const answer = answers.get(nowMs);
+      if (answer !== undefined) follower.receiveAnswer(answer, nowMs);
+    }
+    expect(campaignMs).toBe(roundTripMs);
+  });
+});
+
 describe('a failed election', () => {
   it('is retried with a doubled timeout, because disks may be slow to persist a promise', () => {
     const campaignsMs: number[] = [];
