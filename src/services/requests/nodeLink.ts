@@ -6,6 +6,10 @@
  * never compared. The client learns that clock by querying the nonexistent group 0, which older
  * nodes also answer. This costs one round trip per connection per minute.
  *
+ * A request that is answered after its timeout shows that the node is slow and not dead. Attempts then
+ * wait longer, until a response is prompt again. Silence alone lengthens nothing, because that
+ * would delay a failover.
+ *
  * Invariants:
  * - Every request resolves exactly once: with its response, or without one if the connection is
  *   lost or the request times out.
@@ -68,13 +72,22 @@ const sweepIntervalMs = 50;
  * connection would deliver its data late.
  */
 const silenceTimeoutMs = 2_000;
+/** With a shorter round trip, an attempt fits into its usual timeout. */
+const slowRoundTripMsMin = attemptTimeoutMs / 2;
+/** The limit on the estimate of a slow link's round trip. A later response shows a pause instead. */
+const slowRoundTripMsMax = 2_500;
+/** A write may need two round trips: one for the node's clock, and its own. */
+const roundTripsPerAttempt = 2;
+
+interface InFlight {
+  readonly onAnswer: AnswerCallback;
+  readonly sentMs: number;
+  readonly untilMs: number;
+}
 
 export class NodeLink {
   readonly #options: NodeLinkOptions;
-  readonly #inFlight = new Map<
-    number,
-    { readonly onAnswer: AnswerCallback; readonly untilMs: number }
-  >();
+  readonly #inFlight = new Map<number, InFlight>();
   readonly #batch = new ByteWriter();
   #connecting: Promise<Link | undefined> | undefined;
   #connection: Link | undefined;
@@ -95,6 +108,10 @@ export class NodeLink {
   /** Since when requests have been pending without any response. */
   #waitingSinceMs: number | undefined;
   #isConnectionSilent = false;
+  /** The oldest request on this connection that has timed out, and that no response has overtaken. */
+  #overdue: { readonly id: number; readonly sentMs: number } | undefined;
+  /** How long the last late response took, or 0 if the node has been prompt or silent since. */
+  #slowRoundTripMs = 0;
   #isClosed = false;
 
   constructor(options: NodeLinkOptions) {
@@ -117,6 +134,11 @@ export class NodeLink {
   /** Why the last unanswered request failed. */
   get lastFailure(): string {
     return this.#lastFailure;
+  }
+
+  /** How much longer than usual an attempt must wait, because this link is slow. */
+  get extraTimeoutMs(): number {
+    return roundTripsPerAttempt * this.#slowRoundTripMs;
   }
 
   #dial(): Promise<Link | undefined> {
@@ -151,6 +173,7 @@ export class NodeLink {
     this.#clockEstimate = undefined;
     this.#supportsCharges = undefined;
     this.#waitingSinceMs = undefined;
+    this.#overdue = undefined;
     this.#lastFailure = reason;
     this.#resolveAll(this.#otherRegion === undefined ? 'unanswered' : 'refused');
     return undefined;
@@ -172,12 +195,24 @@ export class NodeLink {
       }
       const pending = this.#inFlight.get(response.id);
       this.#inFlight.delete(response.id);
+      this.#measureRoundTrip(response.id, pending);
       // The estimate of the node's clock may have been wrong, so query it again. The call may also
       // just be old.
       if (response.status === 'expired') this.#invalidateNodeTime();
       pending?.onAnswer(response);
     }
     this.#waitingSinceMs = this.#inFlight.size > 0 ? this.#options.clock.nowMs() : undefined;
+  }
+
+  #measureRoundTrip(id: number, pending: InFlight | undefined): void {
+    const overdue = this.#overdue;
+    if (overdue === undefined && this.#slowRoundTripMs === 0) return;
+    const nowMs = this.#options.clock.nowMs();
+    if (overdue !== undefined && id >= overdue.id) this.#overdue = undefined;
+    if (id === overdue?.id && nowMs - overdue.sentMs >= slowRoundTripMsMin)
+      this.#slowRoundTripMs = Math.min(slowRoundTripMsMax, nowMs - overdue.sentMs);
+    else if (pending !== undefined && nowMs - pending.sentMs < slowRoundTripMsMin)
+      this.#slowRoundTripMs = 0;
   }
 
   /** Sends a write with a deadline, after which the node rejects it. */
@@ -198,7 +233,9 @@ export class NodeLink {
     const { clock } = this.#options;
     const endMs = clock.nowMs() + timeoutMs;
     // Other writes share this query, and must not inherit the longer timeout of a large write.
-    const nodeTime = await this.#getNodeTime(Math.min(timeoutMs, attemptTimeoutMs));
+    const nodeTime = await this.#getNodeTime(
+      Math.min(timeoutMs, attemptTimeoutMs + this.extraTimeoutMs),
+    );
     const remainingMs = endMs - clock.nowMs();
     // A node that does not answer the clock query is in an unknown state, so conservatively treat
     // the failed query as the write's own outcome.
@@ -274,7 +311,7 @@ export class NodeLink {
     const untilMs = nowMs + timeoutMs;
     this.#waitingSinceMs ??= nowMs;
     this.#scheduleSweep();
-    return new Promise((resolve) => this.#inFlight.set(id, { onAnswer: resolve, untilMs }));
+    return new Promise((onAnswer) => this.#inFlight.set(id, { onAnswer, sentMs: nowMs, untilMs }));
   }
 
   /** Waits for the connection with the caller's own timeout, because connecting may take longer. */
@@ -312,11 +349,15 @@ export class NodeLink {
       // Disconnect one sweep after noticing the silence, so that a process that was stalled can
       // read its responses first.
       if (this.#isConnectionSilent) this.#dropSilentConnection();
-      for (const [id, { onAnswer: resolve, untilMs }] of this.#inFlight) {
+      for (const [id, { onAnswer: resolve, sentMs, untilMs }] of this.#inFlight) {
         if (untilMs > nowMs) continue;
         this.#inFlight.delete(id);
+        this.#overdue ??= { id, sentMs };
+        // The longer wait did not help, so the node may be dead by now.
+        if (nowMs - sentMs >= attemptTimeoutMs + this.extraTimeoutMs) this.#slowRoundTripMs = 0;
         this.#lastFailure = 'no answer in time';
-        this.#isConnectionSilent = nowMs - (this.#waitingSinceMs ?? nowMs) >= silenceTimeoutMs;
+        this.#isConnectionSilent =
+          nowMs - (this.#waitingSinceMs ?? nowMs) >= silenceTimeoutMs + this.extraTimeoutMs;
         resolve('unanswered');
       }
       if (this.#inFlight.size > 0 || this.#isConnectionSilent) this.#scheduleSweep();

@@ -83,8 +83,10 @@ export function sendAttempt(
   request: Omit<Request, 'id' | 'validity'>,
   { ageMs, leftMs: remainingMs, attempt }: Attempt,
 ): Promise<Answer> {
-  if (!('token' in request.op)) return link.ask(request, Math.min(remainingMs, attemptTimeoutMs));
-  const timeoutMs = Math.min(remainingMs, writeTimeoutMs(request.op, remainingMs));
+  const { op } = request;
+  const usualMs = 'token' in op ? writeTimeoutMs(op, remainingMs) : attemptTimeoutMs;
+  const timeoutMs = Math.min(remainingMs, usualMs + link.extraTimeoutMs);
+  if (!('token' in op)) return link.ask(request, timeoutMs);
   // Extend the deadline with each retry, or an overloaded node would never reach the request in
   // time.
   const validMs = Math.min(remainingMs, timeoutMs + attemptTimeoutMs * attempt);

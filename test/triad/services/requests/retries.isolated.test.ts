@@ -249,3 +249,52 @@ describe('a write that is retried', () => {
     },
   );
 });
+
+describe('a client that knows a leader', () => {
+  const ok = { status: 'ok', value: null, leader: '' } as const;
+  const clockResponse = { status: 'noGroup', value: null, leader: '' } as const;
+
+  async function put(client: Client, limitMs = timeoutMs): Promise<unknown> {
+    const outcome = client.put('k', 'v', { timeoutMs: limitMs }).then(
+      () => 'ok',
+      (error: unknown) => error,
+    );
+    // The last backoff may outlast the limit.
+    await vi.advanceTimersByTimeAsync(limitMs + 1_000);
+    return outcome;
+  }
+
+  it('leaves it if it stays busy after it has lost the group, as a node of 0.5.0 does', async () => {
+    let leader = 0;
+    const client = createClient(3, (port, { group }) => {
+      if (group === timeGroup) return clockResponse;
+      if (port === leader) return ok;
+      if (port === 0) return { status: 'busy', value: null, leader: '' };
+      return { status: 'notLeader', value: null, leader: `n${leader}` };
+    });
+    expect(await put(client)).toBe('ok');
+    leader = 2;
+    expect(await put(client)).toBe('ok');
+  });
+
+  it('asks the followers only once a second while it is busy', async () => {
+    let redirectCount = 0;
+    const client = createClient(3, (port, { group }) => {
+      if (group === timeGroup) return clockResponse;
+      if (port === 0) return { status: 'busy', value: null, leader: '' };
+      redirectCount += 1;
+      return { status: 'notLeader', value: null, leader: 'n0' };
+    });
+    expect(await put(client, 3_000)).toBeInstanceOf(Unavailable);
+    // The first search, and one for each second.
+    expect(redirectCount).toBeLessThanOrEqual(4);
+  });
+
+  it('waits longer for it once it has answered late', async () => {
+    const client = createClient(1, (_, { group }) => ({
+      ...(group === timeGroup ? clockResponse : ok),
+      afterMs: 1_500,
+    }));
+    expect(await put(client, 10_000)).toBe('ok');
+  });
+});
