@@ -16,11 +16,15 @@
  * - Seven variants, such as `gray-links`: faults that need each remedy, a fault that comes and
  *   goes, a hung item store, a storage node lost for good, and a leader lost amid a membership
  *   change. `npm run verify:all` runs all of them.
+ * - Two variants, `leader-disks` and `slow-links`, in which the leader's disk goes bad, or a round
+ *   trip takes up to 0.9 leases. `npm run verify:all` runs both.
  * - 80 cells, such as `gray-diskHung-splitting-0`: a gray fault; a split, rebuild, wiped disk,
  *   handover, promoted log host or replacement; zero to two log hosts; and a second failure. The full run
  *   runs one in 13.
  * - Five cells, such as `gray-linkCut-idle-1`: each kind of cut in a group without writes, and a
  *   hung item store whose member cannot be replaced. It samples them with the 80.
+ * - 20 cells, such as `gray-diskFull-leading-1`: each other fault of the leader's disk, and slow
+ *   links followed by the loss of the leader. It samples these with the 80 too.
  * - 256 cells, such as `cuts-000101-managed-1`: each of the 64 patterns of one-way cuts among three
  *   members, with and without the control plane and a free log host. It takes one in 19.
  *
@@ -28,7 +32,7 @@
  * groups have three members.
  */
 import { busyRegion, shortRun } from './busyRuns.ts';
-import { grayKinds } from './lastingFaults.ts';
+import { badDiskKinds, grayKinds, slowLinkKinds } from './lastingFaults.ts';
 import type { LastingKind } from './lastingFaults.ts';
 import {
   cutPattern,
@@ -38,7 +42,6 @@ import {
   failAmidChange,
   flap,
   handOvers,
-  hangFollowersItems,
   linger,
   pauseClients,
   promoteLogHosts,
@@ -92,7 +95,7 @@ export const grayVariants: Readonly<Record<string, Variant>> = {
   'gray-links': grayRun({ groups: 2 }, () => [
     [rebuild(handOvers)],
     [pauseClients, fail('oneWayCut', 'follower')],
-    [hangFollowersItems],
+    [fail('itemsHung', 'follower')],
   ]),
   'gray-hosts': grayRun({ logHosts: 2 }, () => [
     [fail('cutFromPeers', 'free'), fail('cutFromPeers', 'leader')],
@@ -128,6 +131,26 @@ export const grayVariants: Readonly<Record<string, Variant>> = {
     ]),
     splits: true,
   },
+};
+
+const defaultLeaseMs = 2_000;
+
+/** It has the defaults, because no client can be served whose timeout is less than a round trip. */
+function slowRun(shape: Shape, stages: NonNullable<Variant['stages']>): Variant {
+  return { ...grayRun({ ...shape, leaseMs: defaultLeaseMs }, stages), clientTimeoutMs: 10_000 };
+}
+
+/** These need clients to find a new leader, and elections to end although messages are slow. */
+export const leaderVariants: Readonly<Record<string, Variant>> = {
+  'leader-disks': grayRun({ logHosts: 1 }, (random) => [
+    [fail('itemsHung', 'leader')],
+    [endAllFaults],
+    [fail(random.pick(badDiskKinds.filter((kind) => kind !== 'itemsHung')), 'leader')],
+  ]),
+  'slow-links': slowRun({}, () => [
+    [fail('slowToClients', 'leader')],
+    [endOldestFault, fail('slowToPeers', 'follower'), fail('nodeDown', 'leader')],
+  ]),
 };
 
 /** What happens besides a fault of a member. */
@@ -167,7 +190,26 @@ function* enumerateGrayCells(): Generator<[string, Variant]> {
       grayRun({}, (random) => [[pauseClients, fail(kind, 'follower')], secondFailure(random)]),
     ];
   // Without a free node, the follower remains a member, and the leader goes on sending it entries.
-  yield ['gray-itemsHung-writing-0', grayRun({ logHosts: 0 }, () => [[hangFollowersItems]])];
+  yield [
+    'gray-itemsHung-writing-0',
+    grayRun({ logHosts: 0 }, () => [[fail('itemsHung', 'follower')]]),
+  ];
+  for (const logHosts of [0, 1]) {
+    for (const kind of badDiskKinds)
+      yield [
+        `gray-${kind}-leading-${logHosts}`,
+        grayRun({ logHosts }, () => [[fail(kind, 'leader')]]),
+      ];
+    for (const kind of slowLinkKinds)
+      for (const [role, target] of [
+        ['leading', 'leader'],
+        ['following', 'follower'],
+      ] as const)
+        yield [
+          `gray-${kind}-${role}-${logHosts}`,
+          slowRun({ logHosts }, () => [[fail(kind, target)], [fail('nodeDown', 'leader')]]),
+        ];
+  }
 }
 
 /** Each crosses a gray fault, an event and a number of log hosts, as in `gray-diskHung-splitting-0`. */
@@ -185,7 +227,7 @@ function* enumerateCutCells(): Generator<[string, Variant]> {
         if (control === 'unmanaged') stage.push(fail('controlCutOff', 'leader'));
         yield [
           `cuts-${bits}-${control}-${logHosts}`,
-          grayRun({ logHosts, leaseMs: 2_000 }, () => [stage]),
+          grayRun({ logHosts, leaseMs: defaultLeaseMs }, () => [stage]),
         ];
       }
 }

@@ -2,9 +2,11 @@
  * Faults that outlast all others of a run. If every fault ended at once, one way to recover could
  * hide that another is broken. obligations.ts states what must happen before such a fault ends.
  */
+import { fillDisk } from './diskFaults.ts';
 import type { Direction, LastingFault } from './outage.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
+import { standingHost } from './standingClients.ts';
 
 type StartFault = (region: SimulatedRegion, node: string, random: SeededRandom) => LastingFault;
 
@@ -78,8 +80,78 @@ const grayFaults = {
   },
 } as const satisfies Record<string, StartFault>;
 
-export const lastingFaults = { ...plainFaults, ...grayFaults };
+/** Long enough for the node to count its disk as slow. */
+const slowSyncUs = 600_000;
+
+/** The other ways in which a disk can stay bad while its node runs, or keeps restarting. */
+const badDisks = {
+  // The node acknowledges the log, but its item store completes no write.
+  itemsHung: (region, node) => {
+    const { state } = region.machine(node);
+    state.areItemsHung = true;
+    const end = (): void => void (state.areItemsHung = false);
+    return asGray({ description: `the item store of ${node} hangs`, hung: node, end });
+  },
+  syncsHung: (region, node) => {
+    const { state } = region.machine(node);
+    state.isStalled = true;
+    const end = (): void => void (state.isStalled = false);
+    return asGray({ description: `the syncs of ${node} hang`, hung: node, end });
+  },
+  diskFull: (region, node) => {
+    const end = fillDisk(region, node, 'full');
+    return asGray({ description: `the disk of ${node} is full`, hung: node, end });
+  },
+  diskLow: (region, node) => {
+    const end = fillDisk(region, node, 'low');
+    return asGray({ description: `the disk of ${node} is almost full`, end });
+  },
+  diskFailing: (region, node) => {
+    const { state } = region.machine(node);
+    state.failureRate = 1;
+    const end = (): void => void (state.failureRate = 0);
+    return asGray({ description: `the disk of ${node} fails`, down: node, end });
+  },
+  diskSlow: (region, node) => {
+    const { state } = region.machine(node);
+    state.times = { ...state.baseTimes, syncUs: slowSyncUs };
+    const end = (): void => void (state.times = state.baseTimes);
+    return asGray({ description: `the disk of ${node} is slow`, end });
+  },
+} as const satisfies Record<string, StartFault>;
+
+/** In leases. A grant that takes a whole lease has expired when it arrives. */
+const slowRoundTrips = [0.25, 0.5, 0.75, 0.9];
+
+function slowDown(
+  { network, config }: SimulatedRegion,
+  node: string,
+  remotes: readonly string[],
+  roundTripLeases: number,
+): LastingFault {
+  const roundTripMs = roundTripLeases * config.leaseMs;
+  const oneWayUs = (roundTripMs * 1_000) / 2;
+  const others = remotes.filter((remote) => remote !== node);
+  const ends = others.flatMap((other) => [
+    network.delay(node, other, oneWayUs),
+    network.delay(other, node, oneWayUs),
+  ]);
+  const description = `${node} has a round trip of ${roundTripMs} ms to ${others.join(', ')}`;
+  return asGray({ description, end: () => ends.forEach((end) => end()) });
+}
+
+/** Links that lose nothing, so they excuse no progress. */
+const slowLinks = {
+  slowToPeers: (region, node, random) =>
+    slowDown(region, node, region.hosts, random.pick(slowRoundTrips)),
+  slowToClients: (region, node, random) =>
+    slowDown(region, node, [standingHost], random.pick(slowRoundTrips.slice(1))),
+} as const satisfies Record<string, StartFault>;
+
+export const lastingFaults = { ...plainFaults, ...grayFaults, ...badDisks, ...slowLinks };
 
 export type LastingKind = keyof typeof lastingFaults;
 export const plainKinds = Object.keys(plainFaults) as readonly LastingKind[];
 export const grayKinds = Object.keys(grayFaults) as readonly LastingKind[];
+export const badDiskKinds = Object.keys(badDisks) as readonly LastingKind[];
+export const slowLinkKinds = Object.keys(slowLinks) as readonly LastingKind[];

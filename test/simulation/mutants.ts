@@ -88,6 +88,7 @@ const mutantLists = {
   fleet: 'test/simulation/fleetBugs.json',
   failover: 'test/simulation/failoverBugs.json',
   healing: 'test/simulation/healingBugs.json',
+  lasting: 'test/simulation/lastingBugs.json',
   tables: 'test/simulation/tableBugs.json',
   bank: 'test/simulation/bankBugs.json',
   disasters: 'test/simulation/disasterBugs.json',

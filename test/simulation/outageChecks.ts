@@ -4,14 +4,16 @@
  *
  * The obligations (obligations.ts) must be met within 30 seconds. A gray failure adds twice the
  * time in which the healer must notice one, which is its stall timeout plus five seconds. If no
- * group is excused from serving, every key must then be written and read.
+ * group is excused from serving, every key must then be written and read. A staged run must also
+ * serve the clients that were there before its first fault: see standingClients.ts.
  */
 import { crc32 } from 'node:zlib';
-import { checkProgress, writeSteadily } from './progress.ts';
+import { checkProgress } from './progress.ts';
 import type { ProgressOptions } from './progress.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
 import { chooseSoleSource } from './soleSource.ts';
+import { StandingClients, writeSteadily } from './standingClients.ts';
 
 const pollUs = 100_000;
 /** How long a run waits for all nodes to be ready, so that it may wipe a disk. */
@@ -50,15 +52,27 @@ export class OutageChecks {
     const excuse = (what: string): void => {
       this.excused[what] = (this.excused[what] ?? 0) + 1;
     };
-    if (stages !== undefined) await writeUntilTruncated(options);
+    let standing: StandingClients | undefined;
+    if (stages !== undefined) {
+      await writeUntilTruncated(options);
+      standing = new StandingClients(region, until);
+      await this.#requireServed(standing, options);
+      if (this.failure !== undefined) return;
+    }
     let canAllServe = false;
     for (const stage of stages?.(random) ?? [[]]) {
       for (const step of stage) await step({ ...options, random, excuse });
       region.log(`progress is required while ${outage.description}`);
-      canAllServe = await this.#requireProgress({ ...options, isStaged: stages !== undefined });
+      canAllServe = await this.#requireProgress({
+        ...options,
+        isStaged: stages !== undefined,
+        writer: standing?.writer,
+      });
+      if (canAllServe && standing !== undefined) await this.#requireServed(standing, options);
       options.workload.isPaused = false;
       if (this.failure !== undefined) return;
     }
+    standing?.stop();
     if (soleSource === undefined || !random.chance(soleSource.fraction)) return;
     // A disk may be lost only once the nodes report that they have repaired everything else.
     if (soleSource.loss === 'disk' && canAllServe)
@@ -78,6 +92,13 @@ export class OutageChecks {
       end();
       if (!hasServed) return;
     }
+  }
+
+  async #requireServed(clients: StandingClients, { outage }: OutageOptions): Promise<void> {
+    const problem = await clients.check();
+    const name = 'checks of earlier clients during an outage';
+    if (problem === undefined) this.met[name] = (this.met[name] ?? 0) + 1;
+    else this.failure = `${problem}, while ${outage.description}`;
   }
 
   /** Returns whether every group has served. */

@@ -124,16 +124,6 @@ export const withholdLeadersItems: Step = ({ region, outage }) => {
   outage.add(asGray({ description: `${region.leader} sends no items`, end }));
 };
 
-/** A follower acknowledges the log, but its item store completes no write. */
-export const hangFollowersItems: Step = (context) => {
-  const node = targets.follower(context);
-  if (node === undefined) return context.excuse(noTarget);
-  const { state } = context.region.machine(node);
-  state.areItemsHung = true;
-  const end = (): void => void (state.areItemsHung = false);
-  context.outage.add(asGray({ description: `the item store of ${node} hangs`, hung: node, end }));
-};
-
 /**
  * A follower fails too briefly to be replaced, and then twice for long enough. It must be replaced
  * at most once. Its last failure does not end.

@@ -10,10 +10,10 @@ import type { Circumstances, Obligation } from './obligations.ts';
 import { readyLimitUs, stallUs } from './readiness.ts';
 import { Settling } from './settling.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
+import { keyIn, writeSteadily } from './standingClients.ts';
 import type { SimulatedClient, Workload } from './workload.ts';
 
 const pollUs = 100_000;
-const writePauseUs = 300_000;
 const probeTimeoutMs = 5_000;
 /**
  * The time that each member which withholds its items may cost. A copy gives up on a silent leader
@@ -26,25 +26,6 @@ const returnUs = 120_000_000;
 const idlePassUs = 5_000_000;
 /** The time in which the healer must notice a gray failure. */
 export const noticeUs = (region: SimulatedRegion): number => stallUs(region) + idlePassUs;
-
-function keyIn(client: SimulatedClient['client'], group: number): string {
-  let key = 'probe';
-  while (client.groupOf(key) !== group) key += '+';
-  return key;
-}
-
-/** Writes to a configured group until the client's process exits. */
-export async function writeSteadily(
-  { client, proc }: SimulatedClient,
-  group: number,
-): Promise<void> {
-  for (;;) {
-    await client.put(keyIn(client, group), 'probe').catch((error: unknown) => {
-      if (!isUnanswered(error)) throw error;
-    });
-    await proc.wait(writePauseUs);
-  }
-}
 
 /** Resolves once the group has answered a consistent read. */
 async function probe({ client, proc }: SimulatedClient, group: number): Promise<void> {
@@ -70,6 +51,8 @@ export interface ProgressOptions extends Circumstances {
   readonly groups: () => readonly ChosenGroup[];
   /** The run has only lasting faults, and time to spare. It also checks truncation, memory and settling. */
   readonly isStaged?: boolean;
+  /** The client that writes during a gray failure. Default: a new one. */
+  readonly writer?: SimulatedClient | undefined;
 }
 
 export interface Progress {
@@ -122,7 +105,8 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
   const { events, hosts } = region;
   const prober = region.clientOn('prober', probeTimeoutMs);
   // Only writes make a log grow, and show that a disk hangs.
-  if (outage.isGray && !options.workload.isPaused) void writeSteadily(prober, 1);
+  if (outage.isGray && !options.workload.isPaused)
+    void writeSteadily(options.writer ?? prober, 1, () => prober.proc.hasExited);
   const memory = new MemoryBound(options);
   const watchedGroups = new Map<number, Watched>();
   // A leader that is cut off answers reads until its lease ends, which is no sign of progress.
@@ -133,7 +117,10 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
   let limitUs = baseLimitUs;
   const quietUs = outage.isGray ? noticeUs(region) : 0;
   for (let elapsedUs = 0; ; elapsedUs += pollUs) {
+    const polledUs = events.nowUs;
     await until(pollUs);
+    // Time stops once another check has failed the run.
+    const hasRunFailed = events.nowUs === polledUs;
     const all = groups().map((group) => new GroupObligations(options, group));
     const canAllServe = all.every(({ whyNotServing }) => whyNotServing === undefined);
     const obligations: Obligation[] = [];
@@ -166,7 +153,8 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
     );
     const isQuiet = events.nowUs - lastChangeUs >= quietUs;
     const isWaiting = open !== undefined || isStarting ? leftUs > 0 : !isQuiet && leftUs > -quietUs;
-    if ((isWaiting || (isStaged && memory.needsMoreTime)) && harm === undefined) continue;
+    const needsMoreTime = isWaiting || (isStaged && memory.needsMoreTime);
+    if (needsMoreTime && harm === undefined && !hasRunFailed) continue;
     prober.proc.exit(true);
     const suffix = withholding === undefined ? '' : ', with one source of items';
     const overdue = open?.failure ?? (isQuiet ? undefined : 'healing does not settle');

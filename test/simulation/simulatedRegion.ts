@@ -3,6 +3,7 @@
  * logs) and control plane, each as a process on its own simulated machine. Tests and faults kill,
  * pause and restart these processes.
  */
+import type { Wire } from '../../src/platform/wire.ts';
 import { statePages } from '../../src/services/node/status/nodePages.ts';
 import { fetchNodeStatuses, runtimeGroupsOf } from '../../src/services/node/status/nodeStatus.ts';
 import { RejoinMonitor } from '../../src/services/node/status/rejoinMonitor.ts';
@@ -482,10 +483,15 @@ export class SimulatedRegion {
   }
 
   /** Creates a client in a new process. `config` is the client's view of the region. */
-  clientOn(host: string, timeoutMs: number, config = this.config): SimulatedClient {
+  clientOn(
+    host: string,
+    timeoutMs: number,
+    config = this.config,
+    wrapWire = (wire: Wire): Wire => wire,
+  ): SimulatedClient {
     const proc = this.spawnProcess(host);
     const { nodes, groups, region } = config;
-    const wire = this.network.wireOf(proc);
+    const wire = wrapWire(this.network.wireOf(proc));
     const options = { region, timeoutMs, wire, clock: proc.clock };
     return { client: new Client(nodes, groups.length, options), proc, timeoutMs };
   }

@@ -3,7 +3,7 @@
  * arguments: the first seed, the budget, and the name of the workload.
  */
 import { runFleet } from './fleet/fleetRun.ts';
-import { grayVariants } from './grayRuns.ts';
+import { grayVariants, leaderVariants } from './grayRuns.ts';
 import { runSimulation } from './simulation.ts';
 import type { SimulationOptions } from './simulationOptions.ts';
 import { variantNamed } from './variants.ts';
@@ -28,6 +28,7 @@ const workloads: Readonly<Record<string, Partial<SimulationOptions>>> = {
 const rotations: Readonly<Record<string, readonly string[]>> = {
   duty: ['lost-items', 'log-replicas', 'log-damage', 'partitions', 'pauses'],
   healing: Object.keys(grayVariants),
+  lasting: Object.keys(leaderVariants),
 };
 const workload = process.argv[4] ?? '';
 const variants = rotations[workload];

@@ -7,7 +7,7 @@ import { busyVariants } from './busyRuns.ts';
 import { allCells } from './cells.ts';
 import { faultInjectors } from './faults.ts';
 import type { FaultKind } from './faults.ts';
-import { grayVariants } from './grayRuns.ts';
+import { grayVariants, leaderVariants } from './grayRuns.ts';
 import { grayKinds, plainKinds } from './lastingFaults.ts';
 import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
 import { SeededRandom } from './seededRandom.ts';
@@ -206,6 +206,7 @@ const laterVariants: Readonly<Record<string, Variant>> = {
   // operational scenario).
   drills: { clients: 3 },
   ...recoveryVariants,
+  ...leaderVariants,
 };
 
 export const variantNames = [...Object.keys(shortVariants), ...Object.keys(laterVariants)];
@@ -231,11 +232,12 @@ export const allRuns: readonly string[] = [...shortRuns, ...Object.keys(laterVar
 export function variantNamed(variant: string): Variant | undefined {
   if (Object.hasOwn(allCells, variant)) return { variant, ...allCells[variant] };
   if (!variantNames.includes(variant)) return undefined;
-  const options = shortVariants[variant] ?? {
-    held: true,
-    lasting: [...plainKinds, ...grayKinds],
-    ...laterVariants[variant],
-  };
+  const options = shortVariants[variant] ??
+    leaderVariants[variant] ?? {
+      held: true,
+      lasting: [...plainKinds, ...grayKinds],
+      ...laterVariants[variant],
+    };
   return { variant, lasting: plainKinds, ...options };
 }
 

@@ -9,11 +9,14 @@
  * - The response to transaction steps equals their result on the chosen log.
  * - A strong read returns what was chosen when it arrived, and comes from the owner of its keys.
  * - An eventual read does the same for one slot, which is at least its replica's commit index.
+ * - Only a leader answers `busy`, except to an eventual read.
  * - No entry writes outside the range of key hashes that its group owns at that slot.
  */
+import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { AppliedStep } from '../../../src/services/node/serving/stepsPlan.ts';
+import type { Replica } from '../../../src/services/replica/replica.ts';
 import { timeGroup } from '../../../src/services/requests/requestCodec.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
 import { encodeAnswer, isStepBatch } from '../../../src/services/transactions/stepCodec.ts';
@@ -38,6 +41,23 @@ interface Evaluation {
 /** Whether the response guarantees that the attempt had no effect, and never will. */
 export const isRejection = ({ status }: Response): boolean =>
   status !== 'ok' && status !== 'unknown';
+
+/**
+ * Call this just before a node reads the request. A client of 0.5.0 stays with a node for as long as
+ * it is busy.
+ */
+export function busyCheck(
+  replica: Replica | undefined,
+  { group, op }: Request,
+): ResponseCheck | undefined {
+  if (replica === undefined || ('isEventual' in op && op.isEventual)) return undefined;
+  const { phase, ballot, promised } = replica.stateWithoutLeases;
+  if (phase === 'leader' && sameBallot(ballot, promised)) return undefined;
+  return ({ status }) =>
+    status === 'busy'
+      ? `a replica that does not lead group ${group} answers that it is busy`
+      : undefined;
+}
 
 export class ResponseChecker {
   readonly #items = new ChosenItems();

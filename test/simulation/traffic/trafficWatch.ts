@@ -24,7 +24,7 @@ import type { SimulatedRegion } from '../simulatedRegion.ts';
 import { LeaseFrameChecker } from './leaseFrames.ts';
 import { OutcomeChecker } from './outcomes.ts';
 import type { Outcome } from './outcomes.ts';
-import { ResponseChecker } from './responses.ts';
+import { busyCheck, ResponseChecker } from './responses.ts';
 import type { ResponseCheck } from './responses.ts';
 import { watchRoundTrips } from './roundTrips.ts';
 import type { MessageListener } from './roundTrips.ts';
@@ -157,6 +157,7 @@ export class TrafficWatch {
       if (check === undefined) return undefined;
       const checks = [
         check,
+        busyCheck(machine.replica(request.group), request),
         ...this.arrivalListeners.map((listener) => listener(machine, request)),
       ];
       return (response) => {

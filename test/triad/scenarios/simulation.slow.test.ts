@@ -105,7 +105,12 @@ describe('a simulated region', () => {
 });
 
 describe('the seeded bugs that the simulator must find', () => {
-  const bugs = ['pastBugs.json', 'failoverBugs.json', 'healingBugs.json'].flatMap((list) => {
+  const bugs = [
+    'pastBugs.json',
+    'failoverBugs.json',
+    'healingBugs.json',
+    'lastingBugs.json',
+  ].flatMap((list) => {
     const json = readFileSync(join(simulatorDirectory, list), 'utf8');
     return JSON.parse(json) as { title: string; file: string; find: string }[];
   });

@@ -1,0 +1,122 @@
+/**
+ * Clients that used the region before a lasting fault began, and must be served once it has healed.
+ * A new client searches for the leader, and one that mixes reads and writes is redirected by either.
+ * Neither shows that a client with one habit stays with a node that no longer leads.
+ *
+ * Invariant: While every group can serve, each client's next call to each configured group succeeds
+ * within the default timeout.
+ */
+import { ByteReader, ByteWriter } from '../../src/platform/bytes.ts';
+import type { Wire } from '../../src/platform/wire.ts';
+import { readResponse, writeResponse } from '../../src/services/requests/requestCodec.ts';
+import { isUnanswered } from '../../src/services/requests/requestErrors.ts';
+import type { Until } from './events.ts';
+import type { SimulatedRegion } from './simulatedRegion.ts';
+import type { SimulatedClient } from './workload.ts';
+
+export const standingHost = 'standing';
+const timeoutMs = 10_000;
+const writePauseUs = 300_000;
+
+export function keyIn(client: SimulatedClient['client'], group: number): string {
+  let key = 'probe';
+  while (client.groupOf(key) !== group) key += '+';
+  return key;
+}
+
+/** Writes to a configured group until `isOver`, or until the client's process exits. */
+export async function writeSteadily(
+  { client, proc }: SimulatedClient,
+  group: number,
+  isOver: () => boolean = () => false,
+): Promise<void> {
+  while (!isOver()) {
+    await client.put(keyIn(client, group), 'probe').catch((error: unknown) => {
+      if (!isUnanswered(error)) throw error;
+    });
+    await proc.wait(writePauseUs);
+  }
+}
+
+function busyInsteadOfRedirect(frame: Buffer): Buffer {
+  const writer = new ByteWriter();
+  for (const reader = new ByteReader(frame); reader.remaining > 0;) {
+    const response = readResponse(reader);
+    const busy = { id: response.id, status: 'busy', value: null, leader: '' } as const;
+    writeResponse(writer, response.status === 'notLeader' ? busy : response);
+  }
+  return writer.take();
+}
+
+/** While its item store hangs, a node of 0.5.0 answers every write with `busy`, even as a follower. */
+function withOldNodes(region: SimulatedRegion, wire: Wire): Wire {
+  return {
+    listen: (address, events) => wire.listen(address, events),
+    connect: (address, events) => {
+      const { state } = region.machine(address.host);
+      return wire.connect(address, {
+        ...events,
+        frame: (frame, link) =>
+          events.frame(state.areItemsHung ? busyInsteadOfRedirect(frame) : frame, link),
+      });
+    },
+  };
+}
+
+interface StandingClient extends SimulatedClient {
+  readonly description: string;
+  readonly call: 'read' | 'write';
+}
+
+export class StandingClients {
+  /** Writes while a stage waits for progress. The others make no call between two checks. */
+  readonly writer: StandingClient;
+  readonly #all: readonly StandingClient[];
+  readonly #groups: readonly number[];
+  readonly #until: Until;
+
+  constructor(region: SimulatedRegion, until: Until) {
+    const create = (
+      description: string,
+      call: StandingClient['call'],
+      wrapWire?: (wire: Wire) => Wire,
+    ): StandingClient => ({
+      ...region.clientOn(standingHost, timeoutMs, region.config, wrapWire),
+      description,
+      call,
+    });
+    this.writer = create('a client that only writes', 'write');
+    this.#all = [
+      this.writer,
+      create('a client that was idle, and writes', 'write'),
+      create('a client that was idle, and reads', 'read'),
+      create('a client that writes to nodes of 0.5.0', 'write', (wire) =>
+        withOldNodes(region, wire),
+      ),
+    ];
+    this.#groups = region.config.groups.map(({ number }) => number);
+    this.#until = until;
+  }
+
+  /** Each client calls each group once, and so learns its leader. Returns a failure or undefined. */
+  async check(): Promise<string | undefined> {
+    let failure: string | undefined;
+    let pendingCount = 0;
+    for (const { client, call, description } of this.#all)
+      for (const group of this.#groups) {
+        const key = keyIn(client, group);
+        const result: Promise<unknown> =
+          call === 'read' ? client.get(key) : client.put(key, 'probe');
+        pendingCount += 1;
+        void result
+          .catch((error: unknown) => (failure ??= `${description} is not served: ${String(error)}`))
+          .finally(() => (pendingCount -= 1));
+      }
+    await this.#until(2 * timeoutMs * 1_000, () => pendingCount === 0);
+    return pendingCount === 0 ? failure : 'a call outlasts its timeout';
+  }
+
+  stop(): void {
+    for (const { proc } of this.#all) proc.exit(true);
+  }
+}
