@@ -131,7 +131,12 @@ const modelsIntroduction = `## Model-checked and replayed
 
 TLC checks every state of these models, some in the long tier. A property is _replayed_ if the code also
 runs every transition of a model that checks it. Bounds give each constant's largest value or set size in
-any model, so a given property may be checked within smaller ones. Random walks are not counted.`;
+any model, so a given property may be checked within smaller ones. Random walks are not counted.
+
+- Takeover follows a script of calls, elections and ticks. Only the replicas' reactions occur in every order.
+- Healer has one group and no time. Its \`HealsProp\` requires current copies, not that the group survives its leader, and
+  excuses a leader that the control plane cannot reach. The [manual](../docs/triad/operating/troubleshooting.md#gray-failures) lists the consequences.
+- No spec has the eviction of log entries from memory, or [some other paths](../docs/internals/reliability.md#what-surrounds-the-replayed-actions) of a node.`;
 
 export function specsPage(files: FileSet): string {
   const models: LoadedRow<ModelRow>[] = [];
@@ -239,12 +244,19 @@ function modelCells(
 const codeElsewhere: Readonly<Record<string, readonly string[]>> = {
   ChildPlacement: ['src/services/metadata/childGroups.ts'],
   ChildRebuild: ['src/storage/archive/splitArchives.ts'],
+  Failover: [
+    'src/protocol/failureDetector.ts',
+    'src/protocol/replication/',
+    'src/protocol/membership/',
+  ],
+  Healer: ['src/services/control/healing/'],
   IndexBackfill: ['src/api/indexes/'],
   IndexFeed: ['src/api/indexes/'],
   IndexSplit: ['src/api/indexes/'],
   ItemCommit: ['src/storage/items/itemStore.ts'],
   PaxosGroup: ['src/protocol/replication/', 'src/protocol/membership/'],
   PointInTime: ['src/services/backup/tableHistory.ts'],
+  Takeover: ['src/protocol/replication/', 'src/protocol/membership/'],
   TokenReturn: ['src/services/admission/tokenReturn.ts'],
 };
 
