@@ -145,7 +145,8 @@ export const leaderVariants: Readonly<Record<string, Variant>> = {
   'leader-disks': grayRun({ logHosts: 1 }, (random) => [
     [fail('itemsHung', 'leader')],
     [endAllFaults],
-    [fail(random.pick(badDiskKinds.filter((kind) => kind !== 'itemsHung')), 'leader')],
+    // The source of a copy retains its log for ten more seconds, which would count as growth.
+    [linger, fail(random.pick(badDiskKinds.filter((kind) => kind !== 'itemsHung')), 'leader')],
   ]),
   'slow-links': slowRun({}, () => [
     [fail('slowToClients', 'leader')],
