@@ -13,7 +13,8 @@ import type { FrameTransit, LogLine } from './diagram.ts';
 import { reportDirectory, reproductionCommand, shrink } from './shrink.ts';
 import { runSimulation } from './simulation.ts';
 import type { SimulationOptions, SimulationResult, Variant } from './simulationOptions.ts';
-import { afterBehaviour, shortRuns, seedsPerSet, variantNamed, variantNames } from './variants.ts';
+import { seedsPerSet } from './seedTurns.ts';
+import { afterBehaviour, shortRuns, variantNamed, variantNames } from './variants.ts';
 
 const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twice] [--json]
 

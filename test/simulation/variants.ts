@@ -13,6 +13,7 @@ import { randomFastRegionTimes, randomSmallLimits } from './randomTimes.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { RegionTimes, SimulatedRegion } from './simulatedRegion.ts';
 import { laggingLogReplica, recoveryVariants } from './recoveryVariants.ts';
+import { choiceOfSeed } from './seedTurns.ts';
 import type { Variant } from './simulationOptions.ts';
 
 /**
@@ -241,10 +242,8 @@ export function variantNamed(variant: string): Variant | undefined {
   return { variant, lasting: plainKinds, ...options };
 }
 
-/** Bisim numbers the seeds of a harness from 1 in each million. They cycle through the runs. */
-export const seedsPerSet = 1_000_000;
-export const variantOfSeed = (seed: number): Variant =>
-  variantNamed(allRuns.at(((seed % seedsPerSet) - 1) % allRuns.length)!)!;
+/** The seeds of a harness cycle through the runs. */
+export const variantOfSeed = (seed: number): Variant => variantNamed(choiceOfSeed(allRuns, seed))!;
 
 /** The options of a run that follows a behaviour of a spec, and continues with faults. */
 export const afterBehaviour = { held: true, briefUs: 1_500_000, clients: 3 } as const;

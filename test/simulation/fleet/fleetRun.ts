@@ -42,9 +42,11 @@ const tablesPerKind = 4;
 const overloadUnits = [10, 24];
 const saturated: FleetTable = { name: 'saturated', rate: 10 };
 const exhaustingUnits = [100];
-const volleyUnits = [2, 4];
+/** An endpoint reserves as much credit for a write as the last one needed, so they all cost the same. */
+const volleyUnits = 4;
 const volleySize = 3;
-const volleyPauseUs = 150_000;
+/** The volleys ask for about twice the rate, so that several writes of one are often admitted together. */
+const volleyPauseUs = 600_000;
 /** The first rate of the relayed tables. An endpoint caches a table's definition for a second. */
 const earlierRate = 200;
 const definitionCacheUs = 1_000_000;
@@ -199,11 +201,11 @@ class FleetRun {
     const { region, endpoints, random } = this.#fleet;
     const sent: Promise<unknown>[] = [];
     for (let round = 0; region.events.nowUs < this.#calmFromUs + calmUs; round += 1) {
-      const endpoint = random.pick(endpoints.all);
+      const endpoint = random.chance(0.5) ? endpoints.all[0]! : random.pick(endpoints.all);
       // An update pays in the most steps.
-      const kind = round % 2 === 0 ? 'update' : random.pick(writeKinds);
+      const kind = round % 3 === 2 ? random.pick(writeKinds) : 'update';
       for (let i = 0; i < volleySize; i += 1)
-        sent.push(this.#clients.write(endpoint, saturated, kind, random.pick(volleyUnits)));
+        sent.push(this.#clients.write(endpoint, saturated, kind, volleyUnits));
       await endpoints.wait(volleyPauseUs);
     }
     await Promise.all(sent);
