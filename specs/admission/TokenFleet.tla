@@ -81,10 +81,12 @@ Init ==
   /\ unheard = 0
 
 -----------------------------------------------------------------------------
+MustReport(s) == unreported[s] >= ReportAt
+
 \* Server s grants a chunk to some router, or as much as it has.
 Grant(s) ==
   /\ ~isLearning[s]
-  /\ unreported[s] < ReportAt
+  /\ ~MustReport(s)
   /\ level[s] > 0
   /\ LET amount == Min(Chunk, level[s]) IN
        /\ level' = [level EXCEPT ![s] = @ - amount]
@@ -119,7 +121,7 @@ IsCopy(s) == ~isGranter[s] /\ unreported[s] = 0
 Floor(s) == Max(0, level[s]) - OverdraftMax
 
 \* The level of server t once it has received a report of s.
-LevelAfter(t, s) ==
+ReceiveReport(t, s) ==
   IF IsCopy(s) /\ level[t] < BucketCap THEN level[t]
   ELSE Min(level[s], Max(level[t] - unreported[s], Min(level[t], Floor(s))))
 
@@ -127,7 +129,7 @@ LevelAfter(t, s) ==
 Deliver(s, receivers) ==
   /\ HasNews(s)
   /\ level' = [t \in Servers |->
-                 IF t \in receivers THEN LevelAfter(t, s) ELSE level[t]]
+                 IF t \in receivers THEN ReceiveReport(t, s) ELSE level[t]]
   /\ unreported' = [unreported EXCEPT ![s] = 0]
   /\ isGranter' = [t \in Servers |->
                      isGranter[t] /\ ~(t \in receivers /\ unreported[s] > 0)]

@@ -62,10 +62,16 @@ First(S) == CHOOSE s \in S : \A t \in S : s <= t
 \* once it has that config.
 Answers(r, s) == s \in listed[s] /\ <<r, s>> \notin cut
 
+ReceiveAnswer(r, s) ==
+  /\ ring' = [ring EXCEPT ![r] = listed[s]]
+  /\ silent' = [silent EXCEPT ![r] = @ \ {s}]
+
+TimeOut(r, s) ==
+  /\ silent' = [silent EXCEPT ![r] = @ \cup {s}]
+  /\ UNCHANGED ring
+
 Contact(r, s) ==
-  /\ ring' = IF Answers(r, s) THEN [ring EXCEPT ![r] = listed[s]] ELSE ring
-  /\ silent' = [silent EXCEPT ![r] =
-                  IF Answers(r, s) THEN @ \ {s} ELSE @ \cup {s}]
+  /\ IF Answers(r, s) THEN ReceiveAnswer(r, s) ELSE TimeOut(r, s)
   /\ UNCHANGED <<members, listed, cut, faults>>
 
 -----------------------------------------------------------------------------

@@ -99,3 +99,11 @@ export function receiveReport(
     isLearning: false,
   };
 }
+
+/** The spec's invariants that can be checked on one record. They hold in every reachable state. */
+export const invariants = {
+  TypeOK: ({ bucket, unreported }: FleetServer, setup: Setup): boolean =>
+    bucket >= -setup.overdraftMax &&
+    bucket <= setup.bucketCap &&
+    unreported < setup.reportAt + setup.chunk,
+} as const;

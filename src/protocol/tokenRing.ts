@@ -17,12 +17,13 @@ export const init = <Name>(servers: Iterable<Name>): Choice<Name> => ({
   silent: new Set(),
 });
 
-/** Undefined if every server of the ring is silent. */
-export function serverToAsk<Name>(state: Choice<Name>, order: readonly Name[]): Name | undefined {
+/** Returns the server to ask for tokens, or undefined if every server of the ring is silent. */
+export function ask<Name>(state: Choice<Name>, order: readonly Name[]): Name | undefined {
   return order.find((server) => state.ring.has(server) && !state.silent.has(server));
 }
 
-export function serversToProbe<Name>(state: Choice<Name>, order: readonly Name[]): Name[] {
+/** Returns the servers that the router may try again. */
+export function probe<Name>(state: Choice<Name>, order: readonly Name[]): Name[] {
   return order.filter((server) => state.ring.has(server) && state.silent.has(server));
 }
 
@@ -43,3 +44,9 @@ export function timeOut<Name>(
 ): Choice<Name> {
   return { ...state, silent: new Set([...state.silent, server]) };
 }
+
+/** The spec's invariants that can be checked on one record. They hold in every reachable state. */
+export const invariants = {
+  TypeOK: <Name>({ ring, silent }: Choice<Name>, servers: readonly Name[]): boolean =>
+    [...ring, ...silent].every((server) => servers.includes(server)),
+} as const;

@@ -34,13 +34,17 @@ function unitFiles(files: FileSet, stems: readonly string[]): string[] {
   );
 }
 
-/** Returns the specs in the table of specs/README.md that have code, with the code's path stems. */
+/** Each action of these specs runs several of other specs, whose names their code has. */
+const composedSpecs: readonly string[] = ['detection/Failover.tla', 'detection/Takeover.tla'];
+
+/** Returns the specs in the table of specs/README.md that have code of their own, with the code's path stems. */
 export function modulesWithCode(files: FileSet): { spec: string; stems: string[] }[] {
   const found: { spec: string; stems: string[] }[] = [];
   for (const line of (files.get('specs/README.md') ?? '').split('\n')) {
     const stems = line.match(/src\/protocol\/\w+/g);
     const spec = /\(([\w/]+\.tla)\)/.exec(line)?.[1];
-    if (line.startsWith('|') && stems && spec) found.push({ spec: `specs/${spec}`, stems });
+    if (!line.startsWith('|') || !stems || !spec || composedSpecs.includes(spec)) continue;
+    found.push({ spec: `specs/${spec}`, stems });
   }
   return found;
 }

@@ -10,30 +10,21 @@ import type { TlaValue } from '../../../conformance/tla/value/value.ts';
 import { advance } from '../../../src/protocol/globalAdmission.ts';
 import * as fleet from '../../../src/protocol/tokenFleet.ts';
 import type { FleetServer, Setup } from '../../../src/protocol/tokenFleet.ts';
+import {
+  deliver,
+  loseReport,
+  mapServers,
+  withFault,
+  type System,
+} from './tokenFleet/environment.ts';
 
 type Constants = Record<string, TlaValue>;
-
-interface System {
-  readonly setup: Setup;
-  readonly faultsMax: number;
-  readonly servers: Readonly<Record<string, FleetServer>>;
-  readonly faults: number;
-  readonly spent: number;
-  readonly unheard: number;
-}
 
 interface ModelState extends Pick<System, 'faults' | 'spent' | 'unheard'> {
   readonly level: Record<string, number>;
   readonly unreported: Record<string, number>;
   readonly isGranter: Record<string, boolean>;
   readonly isLearning: Record<string, boolean>;
-}
-
-function mapServers<T>(
-  { servers }: System,
-  f: (server: FleetServer, name: string) => T,
-): Record<string, T> {
-  return Object.fromEntries(Object.entries(servers).map(([s, server]) => [s, f(server, s)]));
 }
 
 function initialSystem(constants: Constants): System {
@@ -73,24 +64,6 @@ function grant(system: System, s: string): System | undefined {
   const step = fleet.grant(system.servers[s]!, { message }, system.setup);
   const spent = system.spent + (step?.message.tokens ?? 0);
   return withServer({ ...system, spent }, s, step?.state);
-}
-
-/** Delivers a report of `s` to every other server but `missed`. */
-function report(system: System, s: string, missed?: string): System | undefined {
-  const step = fleet.report(system.servers[s]!, system.setup);
-  if (step === undefined) return undefined;
-  const servers = mapServers(system, (server, t) => {
-    if (t === s) return step.state;
-    return t === missed ? server : fleet.receiveReport(server, step.report, system.setup);
-  });
-  return { ...system, servers };
-}
-
-/** Counts a fault that keeps some server from hearing of the unreported grants of `s`. */
-function withFault(system: System, s: string): System | undefined {
-  if (system.faults === system.faultsMax) return undefined;
-  const unheard = system.unheard + system.servers[s]!.unreported;
-  return { ...system, faults: system.faults + 1, unheard };
 }
 
 function stopsAtFloor({ servers, setup }: System, s: string): boolean {
@@ -138,12 +111,9 @@ export const tokenFleet = defineBinding<System>({
       withServer(system, s, fleet.observe(system.servers[s]!, { seen })),
     Report: (system, { s }: { s: string }) => {
       const counted = stopsAtFloor(system, s) ? withFault(system, s) : system;
-      return counted && report(counted, s);
+      return counted && deliver(counted, s);
     },
-    LoseReport: (system, { s, t }: { s: string; t: string }) => {
-      const faulty = s === t ? undefined : withFault(system, s);
-      return faulty && report(faulty, s, t);
-    },
+    LoseReport: (system, { s, t }: { s: string; t: string }) => loseReport(system, s, t),
     Restart: (system, { s }: { s: string }) => {
       const faulty = withFault(system, s);
       return faulty && withServer(faulty, s, fleet.restart(system.setup));
