@@ -104,6 +104,15 @@ function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor):
   });
 }
 
+/** A callback that was waiting before the patches has no answer of its own, and must not get that of a test. */
+function wrapPoolQueue(patches: Patches, prototype: object): void {
+  patches.wrap<Internals>(prototype, '_pulseQueue', (original) => {
+    return function () {
+      return handleStatement(false, () => original.call(this));
+    };
+  });
+}
+
 export function interceptPg(patches: Patches, intercept: Interceptor): void {
   const seen = new WeakSet<object>();
   const visit = (prototype: unknown): void => {
@@ -112,6 +121,7 @@ export function interceptPg(patches: Patches, intercept: Interceptor): void {
     const has = (...names: string[]): boolean => names.every((n) => Object.hasOwn(prototype, n));
     const [isClient, isPool] = [has('_pulseQueryQueue'), has('_pulseQueue', 'newClient')];
     if (isClient) wrapQueue(patches, prototype, intercept);
+    if (isPool) wrapPoolQueue(patches, prototype);
     if (isClient || isPool) wrapConnecting(patches, prototype, 'connect', intercept);
     // It calls `connect`, but with a callback, which hides the line that awaits it.
     if (isPool) wrapConnecting(patches, prototype, 'query', intercept);
