@@ -7,7 +7,7 @@
  * nodes also answer. This costs one round trip per connection per minute.
  *
  * A request that is answered after its timeout shows that the node is slow and not dead. Attempts then
- * wait longer, until a response is prompt again. Silence alone lengthens nothing, because that
+ * wait longer, until a response is prompt again or none has been slow for a few seconds. Silence alone lengthens nothing, because that
  * would delay a failover.
  *
  * Invariants:
@@ -76,6 +76,8 @@ const silenceTimeoutMs = 2_000;
 const slowRoundTripMsMin = attemptTimeoutMs / 2;
 /** The limit on the estimate of a slow link's round trip. A later response shows a pause instead. */
 const slowRoundTripMsMax = 2_500;
+/** An older estimate would delay a failover, although the link may long have been fast. */
+const slowRoundTripLifeMs = 3_000;
 /** A write may need two round trips: one for the node's clock, and its own. */
 const roundTripsPerAttempt = 2;
 
@@ -112,6 +114,7 @@ export class NodeLink {
   #overdue: { readonly id: number; readonly sentMs: number } | undefined;
   /** How long the last late response took, or 0 if the node has been prompt or silent since. */
   #slowRoundTripMs = 0;
+  #lastSlowResponseMs = 0;
   #isClosed = false;
 
   constructor(options: NodeLinkOptions) {
@@ -138,6 +141,8 @@ export class NodeLink {
 
   /** How much longer than usual an attempt must wait, because this link is slow. */
   get extraTimeoutMs(): number {
+    if (this.#slowRoundTripMs === 0) return 0;
+    if (this.#options.clock.nowMs() - this.#lastSlowResponseMs > slowRoundTripLifeMs) return 0;
     return roundTripsPerAttempt * this.#slowRoundTripMs;
   }
 
@@ -213,6 +218,8 @@ export class NodeLink {
       this.#slowRoundTripMs = Math.min(slowRoundTripMsMax, nowMs - overdue.sentMs);
     else if (pending !== undefined && nowMs - pending.sentMs < slowRoundTripMsMin)
       this.#slowRoundTripMs = 0;
+    // A prompt response has cleared the estimate.
+    this.#lastSlowResponseMs = nowMs;
   }
 
   /** Sends a write with a deadline, after which the node rejects it. */

@@ -286,8 +286,24 @@ describe('a client that knows a leader', () => {
       return { status: 'notLeader', value: null, leader: 'n0' };
     });
     expect(await put(client, 3_000)).toBeInstanceOf(Unavailable);
-    // The first search, and one for each second.
-    expect(redirectCount).toBeLessThanOrEqual(4);
+    // The first search, and both followers in each second.
+    expect(redirectCount).toBeLessThanOrEqual(1 + 2 * 3);
+  });
+
+  it('sends no write to a follower because it is busy', async () => {
+    let busyCount = 0;
+    const writtenPorts = new Set<number>();
+    const client = createClient(3, (port, { group, op }) => {
+      if (group === timeGroup) return clockResponse;
+      if (op.kind === 'put') writtenPorts.add(port);
+      if (port !== 0) return { status: 'notLeader', value: null, leader: 'n0' };
+      return busyCount-- > 0 ? { status: 'busy', value: null, leader: '' } : ok;
+    });
+    expect(await put(client)).toBe('ok');
+    busyCount = 3;
+    writtenPorts.clear();
+    expect(await put(client)).toBe('ok');
+    expect([...writtenPorts]).toEqual([0]);
   });
 
   it('waits longer for it once it has answered late', async () => {
