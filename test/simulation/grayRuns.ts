@@ -17,7 +17,7 @@
  *   goes, a hung item store, a storage node lost for good, and a leader lost amid a membership
  *   change. `npm run verify:all` runs all of them.
  * - Two variants, `leader-disks` and `slow-links`, in which the leader's disk goes bad, or a round
- *   trip takes up to 0.9 leases. `npm run verify:all` runs both.
+ *   trip takes up to 0.75 leases. `npm run verify:all` runs both.
  * - 80 cells, such as `gray-diskHung-splitting-0`: a gray fault; a split, rebuild, wiped disk,
  *   handover, promoted log host or replacement; zero to two log hosts; and a second failure. The full run
  *   runs one in 13.

@@ -120,8 +120,8 @@ const badDisks = {
   },
 } as const satisfies Record<string, StartFault>;
 
-/** In leases. A grant that takes a whole lease has expired when it arrives. */
-const slowRoundTrips = [0.25, 0.5, 0.75, 0.9];
+/** In leases. Beyond these, a lease lapses for so long that its leader may step down, as the manual says. */
+const slowRoundTrips = [0.25, 0.5, 0.75];
 
 function slowDown(
   { network, config }: SimulatedRegion,
