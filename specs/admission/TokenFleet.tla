@@ -34,8 +34,7 @@ CONSTANTS
   BucketCap,     \* the capacity of the bucket
   Chunk,         \* the maximum number of tokens in one grant
   ReportAt,      \* a server with this many unreported tokens must report them
-  OverdraftMax,  \* the most by which reports lower a level below their own,
-                 \* or below zero
+  OverdraftMax,  \* a level never falls further below zero
   FaultsMax      \* bounds the faults of a model
 
 \* The most tokens that the other servers can have granted without a report.
@@ -114,16 +113,10 @@ HasNews(s) == level[s] < BucketCap \/ unreported[s] > 0
 (***************************************************************************)
 IsCopy(s) == ~isGranter[s] /\ unreported[s] = 0
 
-(***************************************************************************)
-(* Reports that were held up arrive together, when the refill has long     *)
-(* replaced their grants. So a deduction stops at this level.              *)
-(***************************************************************************)
-Floor(s) == Max(0, level[s]) - OverdraftMax
-
 \* The level of server t once it has received a report of s.
 ReceiveReport(t, s) ==
   IF IsCopy(s) /\ level[t] < BucketCap THEN level[t]
-  ELSE Min(level[s], Max(level[t] - unreported[s], Min(level[t], Floor(s))))
+  ELSE Max(-OverdraftMax, Min(level[t] - unreported[s], level[s]))
 
 \* Server s reports its level and its latest grants, and `receivers` get that.
 Deliver(s, receivers) ==
@@ -142,11 +135,10 @@ Fault(s) ==
   /\ faults' = faults + 1
   /\ unheard' = unheard + unreported[s]
 
-\* A report whose deduction stops at the floor counts as a lost one.
+\* A report that would overdraw a level too far counts as a lost one.
 Report(s) ==
   /\ Deliver(s, Servers \ {s})
-  /\ IF /\ unreported[s] > 0
-        /\ \E t \in Servers \ {s} : level[t] - unreported[s] < Floor(s)
+  /\ IF \E t \in Servers \ {s} : level[t] - unreported[s] < -OverdraftMax
      THEN Fault(s) ELSE UNCHANGED <<faults, unheard>>
 
 \* A report of s does not reach t.

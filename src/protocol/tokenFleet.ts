@@ -14,7 +14,7 @@ import type { GrantMessage, RequestMessage, Server } from './globalAdmission.ts'
 export interface Setup extends globalAdmission.Setup {
   /** A server with this many unreported tokens must report them before it grants more. */
   readonly reportAt: number;
-  /** The most by which reports lower a level below their own, or below zero. */
+  /** A level never falls further below zero. */
   readonly overdraftMax: number;
 }
 
@@ -90,11 +90,9 @@ export function receiveReport(
   setup: Setup,
 ): FleetServer {
   if (isCopy && state.bucket < setup.bucketCap) return state;
-  // Reports that were held up arrive together, when the refill has long replaced their grants.
-  const floor = Math.min(state.bucket, Math.max(0, level) - setup.overdraftMax);
   return {
     ...state,
-    bucket: Math.min(level, Math.max(state.bucket - granted, floor)),
+    bucket: Math.max(-setup.overdraftMax, Math.min(state.bucket - granted, level)),
     isGranter: state.isGranter && granted <= 0,
     isLearning: false,
   };

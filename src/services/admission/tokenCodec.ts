@@ -50,6 +50,7 @@ const fleetMessageSchema = z.object({
       bucket: z.string(),
       units: z.number().positive(),
       isOnDemand: z.boolean(),
+      sentMs: z.number().int(),
       level: z.number().int(),
       granted: z.number().int(),
       isCopy: z.boolean(),

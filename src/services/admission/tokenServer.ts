@@ -71,7 +71,7 @@ export class TokenServer {
   }
 
   receive({ reports, isComplete }: FleetMessage, from: string): void {
-    for (const report of reports) this.#buckets.handleReport(report);
+    for (const report of reports) this.#buckets.handleReport(report, from);
     if (isComplete) this.#awaited.delete(from);
   }
 

@@ -66,12 +66,10 @@ function grant(system: System, s: string): System | undefined {
   return withServer({ ...system, spent }, s, step?.state);
 }
 
-function stopsAtFloor({ servers, setup }: System, s: string): boolean {
-  const { bucket: level, unreported } = servers[s]!;
-  const floor = Math.max(0, level) - setup.overdraftMax;
-  const others = Object.entries(servers).filter(([t]) => t !== s);
-  return unreported > 0 && others.some(([, { bucket }]) => bucket - unreported < floor);
-}
+const overdrawsTooFar = ({ servers, setup }: System, s: string): boolean =>
+  Object.entries(servers).some(
+    ([t, { bucket }]) => t !== s && bucket - servers[s]!.unreported < -setup.overdraftMax,
+  );
 
 function stopLearning(system: System, s: string): System | undefined {
   const { setup, servers } = system;
@@ -110,7 +108,7 @@ export const tokenFleet = defineBinding<System>({
     Observe: (system, { s, seen }: { s: string; seen: number }) =>
       withServer(system, s, fleet.observe(system.servers[s]!, { seen })),
     Report: (system, { s }: { s: string }) => {
-      const counted = stopsAtFloor(system, s) ? withFault(system, s) : system;
+      const counted = overdrawsTooFar(system, s) ? withFault(system, s) : system;
       return counted && deliver(counted, s);
     },
     LoseReport: (system, { s, t }: { s: string; t: string }) => loseReport(system, s, t),

@@ -27,7 +27,7 @@ describe('Observe', () => {
 describe('Report', () => {
   it('overdraws a server that has granted the same tokens, within its limit', () => {
     const overdrawn = fleet.receiveReport(granter, reported.report, setup);
-    expect(overdrawn).toMatchObject({ bucket: -4, isGranter: false });
+    expect(overdrawn).toMatchObject({ bucket: -6, isGranter: false });
     expect(fleet.invariants.TypeOK(overdrawn, setup)).toBe(true);
     expect(fleet.invariants.TypeOK({ ...overdrawn, bucket: -7 }, setup)).toBe(false);
   });

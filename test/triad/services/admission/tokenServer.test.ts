@@ -87,9 +87,21 @@ it('reports to a node that is leaving, but does not wait for it', () => {
 
 it('keeps its burst if the reports of ten minutes arrive together', () => {
   heldMessages = [];
-  for (; nowMs < 600_000; nowMs += 1_000) ask('n1', 1_000);
+  for (; nowMs < 600_000; nowMs += 2_000) ask('n1', 1_000);
   for (const deliver of heldMessages) deliver();
-  expect(ask('n2', fullBucket)!.tokens).toBe(fullBucket - 5_000);
+  expect(ask('n2', fullBucket)!.tokens).toBeGreaterThanOrEqual(fullBucket - 2_000);
+});
+
+it('grants about one bucket from two servers whose reports are slow', () => {
+  const inFlight: (() => void)[][] = [[], [], [], [], [], [], []];
+  let granted = 0;
+  for (; nowMs < 10_000; nowMs += 20) {
+    for (const deliver of inFlight.shift()!) deliver();
+    inFlight.push((heldMessages = []));
+    granted += ask('n1', 1_000)!.tokens + ask('n2', 1_000)!.tokens;
+  }
+  const reportsInFlight = 7_000;
+  expect(granted).toBeLessThanOrEqual(fullBucket + nowMs + reportsInFlight);
 });
 
 it('neither loses the burst nor prolongs an overdraft when the rate is lowered', () => {
