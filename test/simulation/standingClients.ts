@@ -8,10 +8,11 @@
  */
 import { ByteReader, ByteWriter } from '../../src/platform/bytes.ts';
 import type { Wire } from '../../src/platform/wire.ts';
+import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import { readResponse, writeResponse } from '../../src/services/requests/requestCodec.ts';
 import { isUnanswered } from '../../src/services/requests/requestErrors.ts';
 import type { Until } from './events.ts';
-import type { SimulatedRegion } from './simulatedRegion.ts';
+import { spareNode, type SimulatedRegion } from './simulatedRegion.ts';
 import type { SimulatedClient } from './workload.ts';
 
 export const standingHost = 'standing';
@@ -65,7 +66,18 @@ function withOldNodes(region: SimulatedRegion, wire: Wire): Wire {
 
 interface StandingClient extends SimulatedClient {
   readonly description: string;
-  readonly call: 'read' | 'write';
+  readonly call: 'read' | 'write' | 'read, then write';
+}
+
+interface ClientSettings {
+  readonly config?: RegionConfig;
+  readonly wrapWire?: (wire: Wire) => Wire;
+}
+
+/** A config like one from before the groups moved to new nodes, if the region has a node for that. */
+function withoutMembers({ config }: SimulatedRegion): RegionConfig[] {
+  const nodes = config.nodes.filter(({ id }) => id === spareNode);
+  return nodes.length === 0 ? [] : [{ ...config, nodes }];
 }
 
 export class StandingClients {
@@ -74,14 +86,15 @@ export class StandingClients {
   readonly #all: readonly StandingClient[];
   readonly #groups: readonly number[];
   readonly #until: Until;
+  #hasChecked = false;
 
   constructor(region: SimulatedRegion, until: Until) {
     const create = (
       description: string,
       call: StandingClient['call'],
-      wrapWire?: (wire: Wire) => Wire,
+      { config = region.config, wrapWire }: ClientSettings = {},
     ): StandingClient => ({
-      ...region.clientOn(standingHost, timeoutMs, region.config, wrapWire),
+      ...region.clientOn(standingHost, timeoutMs, config, wrapWire),
       description,
       call,
     });
@@ -90,8 +103,13 @@ export class StandingClients {
       this.writer,
       create('a client that was idle, and writes', 'write'),
       create('a client that was idle, and reads', 'read'),
-      create('a client that writes to nodes of 0.5.0', 'write', (wire) =>
-        withOldNodes(region, wire),
+      create('a client that writes to nodes of 0.5.0', 'write', {
+        wrapWire: (wire) => withOldNodes(region, wire),
+      }),
+      // It has yet to ask a node for its clock.
+      create('a client that had only read, and writes', 'read, then write'),
+      ...withoutMembers(region).map((config) =>
+        create('a client that was given no member of the group', 'write', { config }),
       ),
     ];
     this.#groups = region.config.groups.map(({ number }) => number);
@@ -105,13 +123,14 @@ export class StandingClients {
     for (const { client, call, description } of this.#all)
       for (const group of this.#groups) {
         const key = keyIn(client, group);
-        const result: Promise<unknown> =
-          call === 'read' ? client.get(key) : client.put(key, 'probe');
+        const isRead = call === 'read' || (call === 'read, then write' && !this.#hasChecked);
+        const result: Promise<unknown> = isRead ? client.get(key) : client.put(key, 'probe');
         pendingCount += 1;
         void result
           .catch((error: unknown) => (failure ??= `${description} is not served: ${String(error)}`))
           .finally(() => (pendingCount -= 1));
       }
+    this.#hasChecked = true;
     await this.#until(2 * timeoutMs * 1_000, () => pendingCount === 0);
     return pendingCount === 0 ? failure : 'a call outlasts its timeout';
   }
