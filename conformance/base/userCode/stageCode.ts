@@ -15,8 +15,8 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { threadId } from 'node:worker_threads';
-import type { CodeClosure } from './codeClosure.ts';
-import { isLinked, moduleTypeOf, packageNameOf, readManifestField } from './installedPackages.ts';
+import { isInOwnRepository, type CodeClosure } from './codeClosure.ts';
+import { isLinked, moduleTypeOf, packageNameOf } from './installedPackages.ts';
 import { originalByCopy } from './projectBuild.ts';
 import { isFile } from '../io/isFile.ts';
 import { UsageError } from '../errors/usageError.ts';
@@ -152,7 +152,7 @@ function linkPackages(copy: Copy, packageFolders: readonly string[]): void {
 
 /** In Bisim's own repository, the name `bisim` resolves through the copied package.json to its build. */
 function linkOwnToolkit(copy: Copy): void {
-  if (readManifestField(join(copy.root, 'package.json'), 'name') !== 'bisim') return;
+  if (!isInOwnRepository(copy.closure.entry)) return;
   const toolkit = join(copy.root, 'dist/conformance');
   const target = copyOf(copy, toolkit);
   if (!existsSync(toolkit) || existsSync(target)) return;
