@@ -32,9 +32,8 @@ import { wrap } from '../../tla/spec/wrap.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import type { Findings } from '../../base/verdict/findings.ts';
-import { parseSavedFailure, type SavedFailureInfo } from './savedFailure.ts';
-import type { SetOrder } from './valueOrder.ts';
-import { savedOrderOf } from './waivers/evidence.ts';
+import { parseSavedFailure, rankedTexts, type SavedFailureInfo } from './savedFailure.ts';
+import { savedOrderOf, type SetOrder } from './valueOrder.ts';
 import {
   hashTraces,
   packTraces,
@@ -51,8 +50,6 @@ interface TraceFile {
   readonly trace: Trace;
   /** The failure for which the file was saved, if Bisim wrote it. */
   readonly savedFailure?: SavedFailureInfo;
-  /** The order of sets that shows that failure, unless both do. */
-  readonly savedOrder?: SetOrder | undefined;
 }
 
 interface TraceFilesOptions {
@@ -124,8 +121,13 @@ function readJsonTrace(text: string, file: string, options: TraceFilesOptions): 
     options.onWarning?.(`${file}: ${text}`);
   const savedFailure = parseSavedFailure(trace.facts);
   if (savedFailure === undefined) return { trace };
-  const savedOrder = savedOrderOf(trace.facts);
-  return { trace: { ...trace, choices: savedFailure.choices }, savedFailure, savedOrder };
+  try {
+    for (const each of rankedTexts([savedFailure])) values.parse(each);
+  } catch (error) {
+    const problem = `${file} is not a valid trace: in its \`ranks\`, ${(error as Error).message}`;
+    throw new GraphError('bad-trace', problem, 'Save the failure again with bisim replay --save.');
+  }
+  return { trace: { ...trace, choices: savedFailure.choices }, savedFailure };
 }
 
 export interface ModelTraces {
@@ -242,8 +244,9 @@ export async function fileTraces(
   const probes = traceFiles.some(({ savedFailure }) => savedFailure !== undefined)
     ? traceFiles.map(({ savedFailure }) => savedFailure?.probe)
     : undefined;
-  const savedOrders = traceFiles.flatMap(({ savedOrder }) => savedOrder ?? []);
-  const packed = packTraces(values, traces, { variables, labels });
+  const savedFailures = traceFiles.flatMap(({ savedFailure }) => savedFailure ?? []);
+  const savedOrders = savedFailures.map(savedOrderOf);
+  const packed = packTraces(values, traces, { variables, labels }, rankedTexts(savedFailures));
   return {
     traces: packed,
     facts,

@@ -7,10 +7,10 @@ import { z } from 'zod';
 import { stateText } from '../../tla/graph/graph.ts';
 import { writeItf } from '../../tla/graph/traces/itf.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
-import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import { argumentTexts } from './coverage.ts';
-import type { Probe } from './driver.ts';
+import type { DriverOptions, Probe } from './driver.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
+import { setOrderSchema } from '../../results/schemas/schedule.ts';
 
 const metadataKey = 'bisim';
 
@@ -18,6 +18,12 @@ const savedFailureSchema = z.object({
   binding: z.string(),
   kind: z.string(),
   action: z.string().optional(),
+  setOrder: setOrderSchema.optional(),
+  /**
+   * The former order follows the whole state graph, so a trace alone would give another. These are
+   * the members of its sets, as TLA+ text, each after its rank in that graph.
+   */
+  ranks: z.array(z.tuple([z.number(), z.string()])).optional(),
   /** For each step, and then for the probe, the choice that running code was given. */
   choices: z.array(z.string().nullable()).optional(),
   probe: z
@@ -30,10 +36,26 @@ const savedFailureSchema = z.object({
 
 export type SavedFailureInfo = z.output<typeof savedFailureSchema>;
 
+function ranksOf(
+  { values, states, labels }: Trace,
+  constants: DriverOptions['constants'],
+  probe: Probe | undefined,
+): SavedFailureInfo['ranks'] {
+  const args = [...labels, probe?.label].flatMap((label) => label?.args ?? []);
+  const given = [...Object.values(constants), ...args].map((value) => values.intern(value));
+  return values.membersWithin([...states, ...given]).map((id) => [id, values.format(id)]);
+}
+
+/** The ranked values of all the failures, in the order in which a table must meet them. */
+export function rankedTexts(failures: readonly SavedFailureInfo[]): string[] {
+  const ranks = failures.flatMap((failure) => failure.ranks ?? []).sort(([a], [b]) => a - b);
+  return [...new Set(ranks.map(([, text]) => text))];
+}
+
 /** Serializes the trace and its failure as ITF text. */
 export function serializeFailureTrace(
   trace: Trace,
-  parameterNames: ParameterNames,
+  { parameterNames, constants, setOrder = 'sorted' }: DriverOptions,
   binding: string,
   { kind, action, summary }: ReplayFailure,
   probe?: Probe,
@@ -42,6 +64,8 @@ export function serializeFailureTrace(
     binding,
     kind,
     action,
+    setOrder,
+    ranks: setOrder === 'former' ? ranksOf(trace, constants, probe) : undefined,
     choices: trace.choices?.some(Boolean) ? [...trace.choices] : undefined,
     probe: probe && {
       label: { action: probe.label.action, args: argumentTexts(trace, probe.label) },

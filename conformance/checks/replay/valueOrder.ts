@@ -4,10 +4,21 @@ import type { StateGraph } from '../../tla/graph/graph.ts';
 
 export type SetOrder = Exclude<Presumptions['valueOrder'], 'either'>;
 
+/** A project that presumes neither order is first checked with sorted sets. */
+export const presumedOrder = (presumptions?: Presumptions): SetOrder =>
+  presumptions?.valueOrder === 'former' ? 'former' : 'sorted';
+
+/** The order in which a saved failure was found. Up to 0.5.0, there was only one, and no record of it. */
+export const savedOrderOf = ({
+  setOrder = 'former',
+}: {
+  readonly setOrder?: SetOrder | undefined;
+}): SetOrder => setOrder;
+
 /** Makes the graph give its constants, states and arguments in the order that the project expects. */
 export function inPresumedOrder(graph: StateGraph, presumptions?: Presumptions): StateGraph {
   const { values } = graph;
-  const isSorted = presumptions?.valueOrder !== 'former';
+  const isSorted = presumedOrder(presumptions) === 'sorted';
   values.useSortedOrder(isSorted);
   const hasComposites = graph.labels.some(({ args }) => args.some((it) => typeof it === 'object'));
   if (isSorted || !hasComposites) return graph;

@@ -3,6 +3,9 @@ import { z } from 'zod';
 import type { Cost } from '../../base/runtime/scheduler.ts';
 import { count, type FieldsOf } from './fields.ts';
 
+/** The order in which sets and maps reach a binding: sorted, or as they did up to 0.5.0. */
+export const setOrderSchema = z.enum(['sorted', 'former']);
+
 /** Everything needed to run a schedule again. */
 export const savedScheduleSchema = z.object({
   /** Seeds the subject's own randomness. */
@@ -11,6 +14,8 @@ export const savedScheduleSchema = z.object({
   timesRequests: z.boolean().optional(),
   /** Whether the code was allowed to stop serving after the fault, so that the failure is another. */
   mayStop: z.boolean().optional(),
+  /** The order in which the model's sets reached the code. Absent without a spec. */
+  setOrder: setOrderSchema.optional(),
   /** The picks that differ from simply continuing. `insteadOf` names the step that they displace. */
   decisions: z.array(z.object({ take: z.string(), insteadOf: z.string().optional() })),
 });

@@ -41,6 +41,22 @@ export class ValueTable {
     return false;
   }
 
+  /** The elements of the sets and the keys of the maps within these values. Their IDs decide the unsorted order. */
+  membersWithin(roots: Iterable<ValueId>): ValueId[] {
+    const { store } = this;
+    const reached = new Set(roots);
+    const members = new Set<ValueId>();
+    for (const id of reached) {
+      const kind = store.kinds[id]!;
+      if (kind < SEQUENCE) continue;
+      const parts = store.partsOf(id);
+      for (const part of parts) reached.add(part);
+      if (kind === SET) for (const element of parts) members.add(element);
+      if (kind === FUNCTION) for (const [key] of pairsOf(parts)) members.add(key);
+    }
+    return [...members].sort((a, b) => a - b);
+  }
+
   /** Parses and interns a value as TLC prints it. Throws `ValueError` on invalid text. */
   parse(text: string): ValueId {
     const bytes = encoder.encode(text);

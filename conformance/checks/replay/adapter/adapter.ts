@@ -105,6 +105,7 @@ function prepareTraces(original: ReplayTarget, options: PrepareOptions): Prepare
     values,
     traces.map((trace) => pickedLabels.relabelTrace(trace, labels, arity)),
     { variables, labels: labels.filter((label) => !pickedLabels.hasPicks(label)) },
+    original.traces!.traces.ranked,
   );
   return { target: { ...original, traces: { ...original.traces!, traces: packed } }, replies };
 }

@@ -13,6 +13,7 @@ import type { EdgeLabel, StateGraph } from '../../../tla/graph/graph.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
 import { isSameState } from './steppedModel.ts';
+import type { SetOrder } from '../valueOrder.ts';
 import type { ModelCall, SteppedModel, Successors, Visit } from './steppedModel.ts';
 
 /** What a graph needs to know about a state in order to enter it. */
@@ -55,11 +56,13 @@ export class GrowingGraph implements StateGraph {
   constructor(
     { variables, labels }: SteppedModel,
     starts: readonly Visit[],
+    setOrder: SetOrder = 'sorted',
     private readonly onValue?: ValueListener,
   ) {
     this.#callByLabel = labels.map((_, label) => ({ label }));
     this.#reportedIds = variables.map(() => new Set());
     const { values } = this;
+    values.useSortedOrder(setOrder === 'sorted');
     this.variables = variables;
     this.labels = labels.map(({ action, args }) => ({
       action,

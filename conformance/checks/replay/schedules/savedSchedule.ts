@@ -33,7 +33,7 @@ export function serializeSchedule(
     readonly schedule?: SavedSchedule | undefined;
   },
 ): string {
-  const { seed, decisions, timesRequests, mayStop } = schedule!;
+  const { seed, decisions, timesRequests, mayStop, setOrder } = schedule!;
   const file = {
     schema,
     binding,
@@ -41,6 +41,7 @@ export function serializeSchedule(
     seed,
     timesRequests,
     mayStop,
+    setOrder,
     decisions,
   };
   return `${JSON.stringify(file, undefined, 2)}\n`;

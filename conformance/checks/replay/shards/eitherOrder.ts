@@ -12,7 +12,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { BindingError } from '../../../project/binding/binding.ts';
 import { isClean } from '../strategyResult.ts';
-import type { SetOrder } from '../valueOrder.ts';
+import { savedOrderOf, type SetOrder } from '../valueOrder.ts';
 import type { ReplaySettings, ShardJob } from './shard.ts';
 import { hasShardFailed, type ShardResult } from './shardResult.ts';
 
@@ -34,8 +34,12 @@ const otherFailureWarning =
 const formerFailureWarning =
   "sets arrived in their order of 0.5.0, because the code fails no later if they are sorted: set strict: '0.6' in the config to see that failure";
 
-const savedFailureWarning =
-  "sets arrived in their order of 0.5.0, in which this failure was saved: if the binding relies on their being sorted, set strict: '0.6' in the config";
+const savedFailureWarnings: Record<SetOrder, string> = {
+  former:
+    "sets arrived in their order of 0.5.0, in which this failure was saved: if the binding relies on their being sorted, set strict: '0.6' in the config",
+  sorted:
+    "sets arrived sorted, as they did when this failure was saved: if the binding relies on their order of 0.5.0, set strict: '0.5' in the config",
+};
 
 const untilFailure = { firstFailureOnly: true, continues: false, maxFailures: 1 };
 
@@ -54,16 +58,9 @@ const withOrderGap = (result: ShardResult): ShardResult => ({
   gaps: [...result.gaps, orderGap()],
 });
 
-const asFormerFailure = (result: ShardResult): ShardResult => ({
+const withWarning = (result: ShardResult, warning: string): ShardResult => ({
   ...result,
-  warnings: [...result.warnings, formerFailureWarning],
-  orderOfFailure: 'former',
-});
-
-const asSortedFailure = (result: ShardResult): ShardResult => ({
-  ...result,
-  warnings: [...result.warnings, otherFailureWarning],
-  orderOfFailure: 'sorted',
+  warnings: [...result.warnings, warning],
 });
 
 const stepsOf = ({ strategies }: ShardResult): number =>
@@ -72,45 +69,70 @@ const stepsOf = ({ strategies }: ShardResult): number =>
 export const needsFormerOrder = ({ gaps }: ShardResult): boolean =>
   gaps.some(({ id }) => id === 'order-of-sets');
 
-function placeOfFailure({ strategies }: ShardResult): unknown[] {
-  const { kind, path, action, args } = strategies.flatMap(({ failures }) => failures)[0] ?? {};
-  return [kind, action, args, path?.map((step) => [step.action, step.args])];
+/** Where the code first fails, and with which values. */
+function firstFailureOf({ strategies }: ShardResult): unknown[] {
+  const failure = strategies.flatMap(({ failures }) => failures)[0];
+  const { kind, path, action, args, differences } = failure ?? {};
+  return [kind, action, args, path?.map((step) => [step.action, step.args]), differences];
 }
 
-const hasFailedRace = ({ strategies }: ShardResult): boolean =>
-  strategies.some(({ failures }) => failures.some(({ overlap }) => overlap !== undefined));
+/** A `start` that always throws is an error and no failure, but the order may be its cause too. */
+function ignoreFailedStart(error: unknown): undefined {
+  if (error instanceof BindingError && error.code === 'start') return undefined;
+  throw error;
+}
 
-async function runInSavedOrders(
+/** The orders of the saved failures that the job repeats. Without a spec, a binding receives no sets. */
+function savedOrdersOf({ graph, settings, savedOrders = [] }: ShardJob): SetOrder[] {
+  const schedules = graph === undefined ? [] : (settings.schedules ?? []);
+  return [...new Set([...savedOrders, ...schedules.map(savedOrderOf)])].sort();
+}
+
+export const hasSavedOrder = (job: ShardJob): boolean => savedOrdersOf(job).length > 0;
+
+type Run<Options> = (job: ShardJob, options: Options) => Promise<ShardResult>;
+
+const isPass = (result: ShardResult, { signal }: RepeatedOptions): boolean =>
+  !hasShardFailed(result) && result.strategies.every(isClean) && !signal.aborted;
+
+/** Only the saved orders decide the verdict. A run in the other one tells whether to give advice. */
+async function runInSavedOrders<Options extends RepeatedOptions>(
   job: ShardJob,
-  run: (job: ShardJob) => Promise<ShardResult>,
+  options: Options,
+  run: Run<Options>,
 ): Promise<ShardResult> {
-  if (job.savedOrders?.includes('former') !== true) return run(job);
-  const former = await run(inFormerOrder(job));
-  if (!hasShardFailed(former)) return job.savedOrders.includes('sorted') ? run(job) : former;
-  const isDueToOrder = !hasShardFailed(await run(withSettings(job, untilFailure)));
-  const warnings = [...former.warnings, ...(isDueToOrder ? [savedFailureWarning] : [])];
-  return { ...former, warnings, orderOfFailure: 'former' };
+  let result: ShardResult | undefined;
+  for (const order of savedOrdersOf(job)) {
+    result = await run(inOrder(job, order), options);
+    if (isPass(result, options)) continue;
+    if (!hasShardFailed(result)) return result;
+    const failed = { ...result, orderOfFailure: order };
+    if (job.graph?.values.hasTwoOrders() === false) return failed;
+    const otherJob = inOrder(
+      withSettings(job, untilFailure),
+      order === 'former' ? 'sorted' : 'former',
+    );
+    // If the thread is lost meanwhile, the failure stands.
+    const other = await run(otherJob, { ...options, onInterim: undefined }).catch(
+      ignoreFailedStart,
+    );
+    const isDueToOrder = other !== undefined && isPass(other, options);
+    return isDueToOrder ? withWarning(failed, savedFailureWarnings[order]) : failed;
+  }
+  return result!;
 }
-
-export const hasSavedOrder = ({ savedOrders = [] }: ShardJob): boolean => savedOrders.length > 0;
 
 export async function runInEitherOrder<Options extends RepeatedOptions>(
   job: ShardJob,
   options: Options,
-  run: (job: ShardJob, options: Options) => Promise<ShardResult>,
+  run: Run<Options>,
 ): Promise<ShardResult> {
   if (job.settings.presumptions?.valueOrder !== 'either') return run(job, options);
-  if (hasSavedOrder(job)) return runInSavedOrders(job, (each) => run(each, options));
+  if (hasSavedOrder(job)) return runInSavedOrders(job, options, run);
   const offeredBefore = options.part?.offered?.slice() ?? [];
   const firstRun = run(job, options);
-  // A `start` that always throws is an error and no failure, but the order may be its cause too.
-  const sorted = await firstRun.catch((error: unknown) => {
-    if (error instanceof BindingError && error.code === 'start') return undefined;
-    throw error;
-  });
-  const isWithoutFailure = sorted !== undefined && !hasShardFailed(sorted);
-  const repeatsSchedule = job.settings.schedules !== undefined && job.graph !== undefined;
-  if (isWithoutFailure && !repeatsSchedule) return firstRun;
+  const sorted = await firstRun.catch(ignoreFailedStart);
+  if (sorted !== undefined && !hasShardFailed(sorted)) return firstRun;
   if (job.graph?.values.hasTwoOrders() === false) return firstRun;
 
   const repeat = (repeatedJob: ShardJob): Promise<ShardResult> => {
@@ -118,30 +140,22 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
     // If the thread is lost meanwhile, the first failure stands.
     return run(repeatedJob, { ...options, onInterim: undefined });
   };
-  const hasPassed = (result: ShardResult): boolean =>
-    !hasShardFailed(result) && result.strategies.every(isClean) && !options.signal.aborted;
-
-  if (isWithoutFailure) {
-    // Sequential runs come first, so a binding whose race fails does not rely on sorted sets.
-    const former = await repeat(inFormerOrder(job)).catch(() => sorted);
-    return hasFailedRace(former) ? { ...former, orderOfFailure: 'former' } : sorted;
-  }
-
   const shortJob = withSettings(job, untilFailure);
   const trial = await repeat(inFormerOrder(shortJob));
-  if (!hasPassed(trial)) {
+  if (!isPass(trial, options)) {
     // Nobody reads the failure of a mutant.
     if (!hasShardFailed(trial) || job.settings.firstFailureOnly === true) return firstRun;
     const sortedTrial = await repeat(shortJob);
-    if (isDeepStrictEqual(placeOfFailure(trial), placeOfFailure(sortedTrial))) return firstRun;
+    if (isDeepStrictEqual(firstFailureOf(trial), firstFailureOf(sortedTrial))) return firstRun;
     if (sorted !== undefined && stepsOf(sortedTrial) > stepsOf(trial))
-      return asSortedFailure(sorted);
+      return withWarning(sorted, otherFailureWarning);
     const former = await repeat(inFormerOrder(job));
-    return hasShardFailed(former) ? asFormerFailure(former) : firstRun;
+    if (!hasShardFailed(former)) return firstRun;
+    return { ...withWarning(former, formerFailureWarning), orderOfFailure: 'former' };
   }
   if (!hasShardFailed(await repeat(shortJob))) return firstRun;
   const former = await repeat(inFormerOrder(job));
-  return hasPassed(former) ? withOrderGap(former) : firstRun;
+  return isPass(former, options) ? withOrderGap(former) : firstRun;
 }
 
 /** Code that passes each shard in one order or the other may still fail in both. */

@@ -36,7 +36,7 @@ export interface ShardResult extends ShardFacts {
   readonly uncaught: readonly ReplayFailure[];
   /** With `savesFailures`: the calls of running code that a waiver of its failures would excuse. */
   readonly failedCalls?: StepsByAction | undefined;
-  /** The order in which sets arrived, if the code does not fail in the same way in both. */
+  /** The order in which sets arrived, if the project presumes none. Default: sorted. */
   readonly orderOfFailure?: SetOrder;
   /** How the binding's `close` failed, if it did. */
   readonly closeProblem?: string | undefined;

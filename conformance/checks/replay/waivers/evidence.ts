@@ -10,7 +10,6 @@ import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import type { ModelFacts } from '../../modelCheck/modelGraph.ts';
 import { isDisabledCall } from '../distinct/symptoms.ts';
-import type { SetOrder } from '../valueOrder.ts';
 
 const evidenceKey = 'bisimEvidence';
 const stateSchema = z.record(z.string(), z.string());
@@ -53,8 +52,6 @@ const evidenceSchema = z.object({
   steps: z.string().optional(),
   /** For running code: those of the calls that do not pass after a shortest path. */
   calls: z.string().optional(),
-  /** The order in which sets arrived, if the code fails elsewhere in the other one. */
-  order: z.enum(['sorted', 'former']).optional(),
 });
 
 export type Evidence = z.output<typeof evidenceSchema>;
@@ -103,18 +100,6 @@ export function withEvidence(text: string, evidence: Evidence): string {
   // The facts of a trace are strings, and have its first line to themselves.
   const meta = { ...file['#meta'], [evidenceKey]: JSON.stringify(evidence) };
   return `{"#meta":${JSON.stringify(meta)},${text.slice(text.indexOf('\n'))}`;
-}
-
-/**
- * The order of sets that shows the failure of a saved trace. Undefined if both do. Up to 0.5.0, there
- * was no evidence, and only the former order.
- */
-export function savedOrderOf(metadata: Readonly<Record<string, string>>): SetOrder | undefined {
-  try {
-    return evidenceSchema.parse(JSON.parse(metadata[evidenceKey] ?? '')).order;
-  } catch {
-    return 'former';
-  }
 }
 
 /** Returns undefined if the file has no evidence, and throws if it is not JSON. */

@@ -2,7 +2,6 @@
 import { basename } from 'node:path';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import type { ReplayRun } from '../replay.ts';
-import { hasShardFailed } from '../shards/shardResult.ts';
 import { evidenceOf, graphIdentity, withEvidence } from './evidence.ts';
 import { stepsAround } from './failedSteps.ts';
 
@@ -22,7 +21,6 @@ export function waivableTrace(
     ...(graph && graphIdentity(graph, facts)),
     steps: hasAllSteps ? stepsAround(failure, lists)?.join(' ') : undefined,
     calls: failure.overlap === undefined ? calls?.join(' ') : undefined,
-    order: shards.find(hasShardFailed)?.orderOfFailure,
   });
   return evidence === undefined ? failure.trace : withEvidence(failure.trace, evidence);
 }

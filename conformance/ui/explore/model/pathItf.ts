@@ -65,5 +65,5 @@ function forbiddenCallInfo(
     label: { action, args: call.args.map(({ value }) => textOf(value)) },
     allowed: steps.map(({ state }) => formatState(variables, state)),
   };
-  return { binding: title, kind: 'forbidden', action, probe: forbiddenCall };
+  return { binding: title, kind: 'forbidden', action, setOrder: 'sorted', probe: forbiddenCall };
 }

@@ -42,6 +42,16 @@ Next == Pass
 ====
 `;
 
+// Every table of values meets "z" before "a".
+const vote = String.raw`---- MODULE Vote ----
+VARIABLE leader
+Init == leader = "z"
+Keep(name) == leader' = name
+Elect(names) == leader' = "z"
+Next == (\E name \in {"z"} : Keep(name)) \/ (\E names \in {{"a", "z"}} : Elect(names))
+====
+`;
+
 let project: ToyProject;
 beforeAll(async () => {
   project = new ToyProject({
@@ -50,6 +60,8 @@ beforeAll(async () => {
     'Tally.tla': tally,
     'Tally.cfg': 'INIT Init NEXT Next CHECK_DEADLOCK FALSE',
     'ByCase.cfg': 'INIT Init NEXT NextByCase CHECK_DEADLOCK FALSE',
+    'Vote.tla': vote,
+    'Vote.cfg': 'INIT Init NEXT Next',
     'Ring.tla': ring,
     'Ring.cfg': 'INIT Init NEXT Next CONSTANT Nodes = {1, 2, 3}',
   });
@@ -159,5 +171,23 @@ describe.skipIf(!hasJava)('a set in a constant', { timeout: 120_000 }, () => {
   it('keeps its former order in a project of an earlier release', async () => {
     const { failures } = await replay(['Ring'], startingAt(0), { gaps: { strict: '0.5' } });
     expect(failures).toEqual([]);
+  });
+});
+
+describe.skipIf(!hasJava)('a set in an argument', { timeout: 120_000 }, () => {
+  const electingFirst = `init: () => ({ leader: 'z' }),
+    actions: {
+      Keep: (_, { name }) => ({ leader: name }),
+      Elect: (_, { names }) => ({ leader: [...names][0] }),
+    }`;
+
+  it.each([
+    { mode: 'guided', steps: 50 },
+    { mode: 'simulate', checker: 'tlc', num: 5, depth: 10 },
+  ] as const)('has the order that strict chooses, in the mode $mode', async (options) => {
+    const failuresUnder = async (strict: '0.5' | '0.6') =>
+      (await replay(['Vote'], electingFirst, { ...options, gaps: { strict } })).failures;
+    expect(await failuresUnder('0.5')).toEqual([]);
+    expect((await failuresUnder('0.6'))[0]).toMatchObject({ action: 'Elect' });
   });
 });

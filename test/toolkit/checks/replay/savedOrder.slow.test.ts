@@ -1,10 +1,15 @@
 /** A saved failure must show its bug, in whichever order sets arrived when it was found. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import type { ReplayBindingOptions } from '../../../../conformance/checks/replay/replayBinding.ts';
+import type { AnyRunningBinding } from '../../../../conformance/project/binding/loadBinding.ts';
 import { defineRunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import { SourceTree } from '../../base/userCode/sourceTree.ts';
 
+const regions = 'CONSTANT Regions = {"west", "east", "central"} CHECK_DEADLOCK FALSE';
+
+// In Route, the graph meets the regions in an order that none of its traces has.
 const files = {
   'Drain.tla': String.raw`---- MODULE Drain ----
 CONSTANT Regions
@@ -13,21 +18,53 @@ Init == down = {}
 Stop(r) == r \notin down /\ down' = down \cup {r}
 Next == \E r \in Regions : Stop(r)
 ====`,
-  'Drain.cfg':
-    'INIT Init NEXT Next CONSTANT Regions = {"west", "east", "central"} CHECK_DEADLOCK FALSE',
+  'Drain.cfg': `INIT Init NEXT Next ${regions}`,
+  'Route.tla': String.raw`---- MODULE Route ----
+CONSTANT Regions
+VARIABLES target
+Init == target = "none"
+West == target = "none" /\ target' = "west"
+East == target = "none" /\ target' = "east"
+Central == target = "none" /\ target' = "central"
+Clear(among) == target \in among /\ target' = "none"
+Next == West \/ East \/ Central \/ \E among \in {Regions} : Clear(among)
+====`,
+  'Route.cfg': `INIT Init NEXT Next ${regions}`,
 };
+
+type Strict = false | '0.5' | '0.6';
+
+/** Makes code whose bug concerns the region at this position of a set. */
+type Subject = (tree: SourceTree, position: number) => AnyRunningBinding;
 
 interface Drain {
   readonly regions: string[];
-  readonly down: Set<string>;
+  down: Set<string>;
 }
 
-/** The code forgets to stop the region at this position of the constant. */
-const drainThatSkips = (tree: SourceTree, position: number) =>
+interface DrainStore {
+  read(): Promise<string[]>;
+  write(names: string[]): Promise<void>;
+  add(name: string): Promise<boolean>;
+}
+
+interface Route {
+  readonly regions: Set<string>;
+  target: string;
+}
+
+const fixed = -1;
+
+const modelOf = (tree: SourceTree, name: string) => ({
+  name,
+  spec: tree.path(`${name}.tla`),
+  model: tree.path(`${name}.cfg`),
+});
+
+/** Forgets to stop the region at this position of the constant. */
+const skippingDrain: Subject = (tree, position) =>
   defineRunningBinding<Drain>({
-    name: 'drain',
-    spec: tree.path('Drain.tla'),
-    model: tree.path('Drain.cfg'),
+    ...modelOf(tree, 'Drain'),
     overlap: false,
     start: ({ Regions }) => ({ regions: [...(Regions as Set<string>)], down: new Set() }),
     observe: ({ down }) => ({ down: new Set(down) }),
@@ -40,35 +77,161 @@ const drainThatSkips = (tree: SourceTree, position: number) =>
     },
   });
 
-async function saveFailure(tree: SourceTree, position: number, strict: false | '0.5') {
-  const options = { checker: 'engine', save: tree.path('saved'), gaps: { strict } } as const;
-  await replayBinding(drainThatSkips(tree, position), options);
-  return tree.path(`saved/${readdirSync(tree.path('saved'))[0]}`);
-}
-
-async function verdictOf(tree: SourceTree, position: number, trace: string) {
-  return (
-    await replayBinding(drainThatSkips(tree, position), {
-      traces: [trace],
-      gaps: { strict: false },
-    })
-  ).report.verdict;
-}
-
-describe.each([0, 2])('without strict, a failure at position %i of a set', (position) => {
-  it('recurs until the bug is fixed', async () => {
-    const tree = new SourceTree(files);
-    const trace = await saveFailure(tree, position, false);
-    expect(await verdictOf(tree, position, trace)).toBe('violation');
-    expect(await verdictOf(tree, -1, trace)).toBe('ok');
+/** Stops the region at this position by a read and a write, between which it can lose an update. */
+const racingDrain: Subject = (tree, position) =>
+  defineRunningBinding<Drain & { store: DrainStore }>({
+    ...modelOf(tree, 'Drain'),
+    deterministic: true,
+    overlap: { except: [] },
+    start({ Regions }, _initial, runtime) {
+      const state: Drain = { regions: [...(Regions as Set<string>)], down: new Set() };
+      const store = runtime.interleave<DrainStore>({
+        read: async () => [...state.down],
+        write: async (names) => void (state.down = new Set(names)),
+        add: async (name) => !state.down.has(name) && state.down.add(name).has(name),
+      });
+      return Object.assign(state, { store });
+    },
+    observe: ({ down }) => ({ down: new Set(down) }),
+    actions: {
+      async Stop({ regions, store }, { r }: { r: string }) {
+        if (regions.indexOf(r) !== position) return store.add(r);
+        const down = await store.read();
+        if (down.includes(r)) return false;
+        await store.write([...down, r]);
+        return true;
+      },
+    },
   });
 
-  it('recurs from a file as 0.5.0 saved it', async () => {
+function routeTo(region: string) {
+  return (state: Route) => {
+    if (state.target !== 'none') return false;
+    state.target = region;
+    return true;
+  };
+}
+
+/** Forgets to clear the target at this position of the list that `listOf` makes. */
+const stuckRoute =
+  (listOf: (state: Route, among: Set<string>) => string[]): Subject =>
+  (tree, position) =>
+    defineRunningBinding<Route>({
+      ...modelOf(tree, 'Route'),
+      overlap: false,
+      start: ({ Regions }) => ({ regions: Regions as Set<string>, target: 'none' }),
+      observe: ({ target }) => ({ target }),
+      actions: {
+        West: routeTo('west'),
+        East: routeTo('east'),
+        Central: routeTo('central'),
+        Clear(state, { among }: { among: Set<string> }) {
+          if (state.target === 'none') return false;
+          if (listOf(state, among).indexOf(state.target) !== position) state.target = 'none';
+          return true;
+        },
+      },
+    });
+
+const subjects = {
+  'a wrong step': skippingDrain,
+  'a race': racingDrain,
+  'a bug by the order of a constant': stuckRoute(({ regions }) => [...regions]),
+  'a bug by the order of an argument': stuckRoute((_, among) => [...among]),
+};
+
+async function saveFailure(
+  tree: SourceTree,
+  binding: AnyRunningBinding,
+  strict: Strict,
+  options: ReplayBindingOptions = {},
+) {
+  const settings = { checker: 'engine', save: tree.path('saved'), gaps: { strict } } as const;
+  const { report } = await replayBinding(binding, { ...settings, ...options });
+  return report.failures[0]!.saved!;
+}
+
+async function repeat(binding: AnyRunningBinding, traces: string[]) {
+  return (await replayBinding(binding, { traces, gaps: { strict: false } })).report;
+}
+
+describe.each(Object.entries(subjects))('%s', (_, subject) => {
+  it.each([
+    { position: 0, strict: false },
+    { position: 2, strict: false },
+    { position: 0, strict: '0.5' },
+    { position: 2, strict: '0.5' },
+    { position: 2, strict: '0.6' },
+  ] as const)(
+    'at position $position, saved under strict: $strict, recurs without strict until it is fixed',
+    async ({ position, strict }) => {
+      const tree = new SourceTree(files);
+      const saved = await saveFailure(tree, subject(tree, position), strict);
+      expect((await repeat(subject(tree, position), [saved])).verdict).toBe('violation');
+      expect((await repeat(subject(tree, fixed), [saved])).verdict).toBe('ok');
+    },
+  );
+});
+
+/** Removes what 0.5.0 did not write. */
+function asReleased(path: string) {
+  const { bisimEvidence: _, setOrder: __, ...file } = JSON.parse(readFileSync(path, 'utf8'));
+  if (file['#meta'] === undefined) return file;
+  const { bisim, description } = file['#meta'];
+  const failure = { ...JSON.parse(bisim), setOrder: undefined, ranks: undefined };
+  return { ...file, '#meta': { format: 'ITF', description, bisim: JSON.stringify(failure) } };
+}
+
+describe.each([0, 2])('a failure at position %i that 0.5.0 saved', (position) => {
+  it.each([
+    { name: 'old.itf.json', subject: skippingDrain },
+    { name: 'old.schedule.json', subject: racingDrain },
+  ])('recurs from $name until it is fixed', async ({ name, subject }) => {
     const tree = new SourceTree(files);
-    const itf = JSON.parse(readFileSync(await saveFailure(tree, position, '0.5'), 'utf8'));
-    delete itf['#meta'].bisimEvidence;
-    tree.write({ 'old.itf.json': itf });
-    expect(await verdictOf(tree, position, tree.path('old.itf.json'))).toBe('violation');
-    expect(await verdictOf(tree, -1, tree.path('old.itf.json'))).toBe('ok');
+    tree.write({ [name]: asReleased(await saveFailure(tree, subject(tree, position), '0.5')) });
+    const traces = [tree.path(name)];
+    expect((await repeat(subject(tree, position), traces)).verdict).toBe('violation');
+    expect((await repeat(subject(tree, fixed), traces)).verdict).toBe('ok');
   });
+});
+
+describe.each([
+  { strict: '0.5', other: '0.6' },
+  { strict: '0.6', other: '0.5' },
+] as const)('a trace that was saved under strict: $strict', ({ strict, other }) => {
+  it('advises the other version if the code passes in the other order', async () => {
+    const tree = new SourceTree(files);
+    const broken = skippingDrain(tree, 0);
+    const { warnings } = await repeat(broken, [await saveFailure(tree, broken, strict)]);
+    expect(JSON.stringify(warnings)).toContain(`set strict: '${other}'`);
+  });
+
+  it('keeps its order beside a trace of the other one', async () => {
+    const tree = new SourceTree(files);
+    const saved = await saveFailure(tree, skippingDrain(tree, 0), strict);
+    const passing = await saveFailure(tree, skippingDrain(tree, 1), other);
+    expect((await repeat(skippingDrain(tree, 0), [passing])).verdict).toBe('ok');
+    expect((await repeat(skippingDrain(tree, 0), [passing, saved])).verdict).toBe('violation');
+  });
+
+  // Such a file has no evidence for a waiver, like that of an adapter.
+  it('keeps its order when its own replay saves it again', async () => {
+    const tree = new SourceTree(files);
+    const broken = skippingDrain(tree, 0);
+    const traces = [await saveFailure(tree, broken, strict)];
+    const savedAgain = await saveFailure(tree, broken, false, { traces, continue: true });
+    expect(readFileSync(savedAgain, 'utf8')).not.toContain('bisimEvidence');
+    expect((await repeat(broken, [savedAgain])).verdict).toBe('violation');
+  });
+});
+
+it('rejects a trace whose ranks are not values', async () => {
+  const tree = new SourceTree(files);
+  const broken = skippingDrain(tree, 0);
+  const itf = JSON.parse(readFileSync(await saveFailure(tree, broken, '0.5'), 'utf8'));
+  itf['#meta'].bisim = JSON.stringify({ ...JSON.parse(itf['#meta'].bisim), ranks: [[0, '{']] });
+  tree.write({ 'damaged.itf.json': itf });
+  await expect(repeat(broken, [tree.path('damaged.itf.json')])).rejects.toThrow(
+    /damaged.itf.json is not a valid trace: in its `ranks`/,
+  );
 });
