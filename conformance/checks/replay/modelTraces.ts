@@ -32,14 +32,8 @@ import { wrap } from '../../tla/spec/wrap.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import type { Findings } from '../../base/verdict/findings.ts';
-import { parseSavedFailure, rankedTexts, type SavedFailureInfo } from './savedFailure.ts';
-import { savedOrderOf, type SetOrder } from './valueOrder.ts';
-import {
-  hashTraces,
-  packTraces,
-  type PackedProbe,
-  type PackedTraces,
-} from './shards/packedTraces.ts';
+import { parseSavedFailure, type SavedFailureInfo } from './savedFailure.ts';
+import { hashTraces, packTraces, type PackedTraces } from './shards/packedTraces.ts';
 import { warning, warningsAmong } from '../modelCheck/caveats.ts';
 import { introduced, modelFailsError, searchProblem } from '../../results/model/searchProblem.ts';
 
@@ -119,14 +113,8 @@ function readJsonTrace(text: string, file: string, options: TraceFilesOptions): 
   const trace = isNdjson ? readNdjsonTrace(text, readOptions) : readItf(text, readOptions);
   for (const text of argumentWarnings(trace, parameterNames))
     options.onWarning?.(`${file}: ${text}`);
-  const savedFailure = parseSavedFailure(trace.facts);
+  const savedFailure = parseSavedFailure(trace.facts, file);
   if (savedFailure === undefined) return { trace };
-  try {
-    for (const each of rankedTexts([savedFailure])) values.parse(each);
-  } catch (error) {
-    const problem = `${file} is not a valid trace: in its \`ranks\`, ${(error as Error).message}`;
-    throw new GraphError('bad-trace', problem, 'Save the failure again with bisim replay --save.');
-  }
   return { trace: { ...trace, choices: savedFailure.choices }, savedFailure };
 }
 
@@ -134,10 +122,8 @@ export interface ModelTraces {
   readonly traces: PackedTraces;
   /** The model's constants and the parameter names of its actions. */
   readonly facts: ModelFacts;
-  /** For each trace of a saved failure, the forbidden call to make after its last step. */
-  readonly probes?: readonly (PackedProbe | undefined)[];
-  /** The orders of sets in which the saved failures among the traces were found. */
-  readonly savedOrders?: readonly SetOrder[];
+  /** For each trace, the failure for which it was saved. Absent if none has one. */
+  readonly savedFailures?: readonly (SavedFailureInfo | undefined)[];
   /** The findings of the simulation that generated the traces. */
   readonly findings?: Findings;
   /** A hash of the traces, for the cache keys of results that are computed from them. */
@@ -241,18 +227,13 @@ export async function fileTraces(
     onWarning: options.onWarning,
   });
   const traces = traceFiles.map(({ trace }) => trace);
-  const probes = traceFiles.some(({ savedFailure }) => savedFailure !== undefined)
-    ? traceFiles.map(({ savedFailure }) => savedFailure?.probe)
-    : undefined;
-  const savedFailures = traceFiles.flatMap(({ savedFailure }) => savedFailure ?? []);
-  const savedOrders = savedFailures.map(savedOrderOf);
-  const packed = packTraces(values, traces, { variables, labels }, rankedTexts(savedFailures));
+  const savedFailures = traceFiles.map(({ savedFailure }) => savedFailure);
+  const packed = packTraces(values, traces, { variables, labels });
   return {
     traces: packed,
     facts,
-    ...(probes !== undefined && { probes }),
-    savedOrders,
-    key: hashParts([hashTraces(packed), JSON.stringify(probes ?? []), ...savedOrders]),
+    ...(savedFailures.some(Boolean) && { savedFailures }),
+    key: hashParts([hashTraces(packed), JSON.stringify(savedFailures)]),
   };
 }
 

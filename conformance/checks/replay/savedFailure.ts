@@ -11,6 +11,9 @@ import { argumentTexts } from './coverage.ts';
 import type { DriverOptions, Probe } from './driver.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
 import { setOrderSchema } from '../../results/schemas/schedule.ts';
+import { GraphError } from '../../tla/graph/graphError.ts';
+import { ValueTable } from '../../tla/value/table.ts';
+import { memberTexts } from './valueOrder.ts';
 
 const metadataKey = 'bisim';
 
@@ -18,12 +21,6 @@ const savedFailureSchema = z.object({
   binding: z.string(),
   kind: z.string(),
   action: z.string().optional(),
-  setOrder: setOrderSchema.optional(),
-  /**
-   * The former order follows the whole state graph, so a trace alone would give another. These are
-   * the members of its sets, as TLA+ text, each after its rank in that graph.
-   */
-  ranks: z.array(z.tuple([z.number(), z.string()])).optional(),
   /** For each step, and then for the probe, the choice that running code was given. */
   choices: z.array(z.string().nullable()).optional(),
   probe: z
@@ -34,28 +31,38 @@ const savedFailureSchema = z.object({
     .optional(),
 });
 
-export type SavedFailureInfo = z.output<typeof savedFailureSchema>;
+const valueTextsSchema = z.array(z.string().refine(isValueText, 'Expected a TLA+ value'));
 
-function ranksOf(
-  { values, states, labels }: Trace,
-  constants: DriverOptions['constants'],
-  probe: Probe | undefined,
-): SavedFailureInfo['ranks'] {
-  const args = [...labels, probe?.label].flatMap((label) => label?.args ?? []);
-  const given = [...Object.values(constants), ...args].map((value) => values.intern(value));
-  return values.membersWithin([...states, ...given]).map((id) => [id, values.format(id)]);
+/** The order in which sets arrived. Up to 0.5.0, it was not recorded. */
+const orderSchema = z.object({
+  setOrder: setOrderSchema.optional(),
+  /**
+   * The former order follows the whole state graph, so a trace alone would give another. These are the
+   * members of its sets in that order. A guided walk has one order for the constants, and one for its steps.
+   */
+  members: z.object({ constants: valueTextsSchema, steps: valueTextsSchema }).optional(),
+});
+
+export type SavedFailureInfo = z.output<typeof savedFailureSchema> & z.output<typeof orderSchema>;
+
+function isValueText(text: string): boolean {
+  try {
+    new ValueTable().parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
-/** The ranked values of all the failures, in the order in which a table must meet them. */
-export function rankedTexts(failures: readonly SavedFailureInfo[]): string[] {
-  const ranks = failures.flatMap((failure) => failure.ranks ?? []).sort(([a], [b]) => a - b);
-  return [...new Set(ranks.map(([, text]) => text))];
+function membersOfSteps({ values, states, labels }: Trace, probe: Probe | undefined): string[] {
+  const args = [...labels, probe?.label].flatMap((label) => label?.args ?? []);
+  return memberTexts(values, [...states, ...args.map((arg) => values.intern(arg))]);
 }
 
 /** Serializes the trace and its failure as ITF text. */
 export function serializeFailureTrace(
   trace: Trace,
-  { parameterNames, constants, setOrder = 'sorted' }: DriverOptions,
+  { parameterNames, setOrder = 'sorted', constantMembers }: DriverOptions,
   binding: string,
   { kind, action, summary }: ReplayFailure,
   probe?: Probe,
@@ -65,7 +72,10 @@ export function serializeFailureTrace(
     kind,
     action,
     setOrder,
-    ranks: setOrder === 'former' ? ranksOf(trace, constants, probe) : undefined,
+    members: constantMembers && {
+      constants: [...constantMembers],
+      steps: membersOfSteps(trace, probe),
+    },
     choices: trace.choices?.some(Boolean) ? [...trace.choices] : undefined,
     probe: probe && {
       label: { action: probe.label.action, args: argumentTexts(trace, probe.label) },
@@ -76,18 +86,27 @@ export function serializeFailureTrace(
   return writeItf(trace, { parameterNames, facts });
 }
 
+function parseJson(text: string | undefined): unknown {
+  try {
+    return JSON.parse(text ?? '');
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Reads the failure from a trace's metadata. Returns undefined if the trace is not a saved failure.
  */
 export function parseSavedFailure(
   metadata: Readonly<Record<string, string>>,
+  file: string,
 ): SavedFailureInfo | undefined {
-  const text = metadata[metadataKey];
-  if (text === undefined) return undefined;
-  try {
-    const parsed = savedFailureSchema.safeParse(JSON.parse(text));
-    return parsed.success ? parsed.data : undefined;
-  } catch {
-    return undefined;
-  }
+  const json = parseJson(metadata[metadataKey]);
+  const failure = savedFailureSchema.safeParse(json).data;
+  if (failure === undefined) return undefined;
+  const { data: order, error } = orderSchema.safeParse(json);
+  if (order !== undefined) return { ...failure, ...order };
+  const { path, message } = error.issues[0]!;
+  const problem = `${file} is not a valid saved failure: ${path.join('.')}: ${message}`;
+  throw new GraphError('bad-trace', problem, 'Save the failure again with bisim replay --save.');
 }

@@ -1,6 +1,7 @@
 /** A binding that was written before sets were sorted may rely on their former order. */
 import type { Presumptions } from '../../base/verdict/presumptions.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
+import { ValueTable } from '../../tla/value/table.ts';
 
 export type SetOrder = Exclude<Presumptions['valueOrder'], 'either'>;
 
@@ -14,6 +15,18 @@ export const savedOrderOf = ({
 }: {
   readonly setOrder?: SetOrder | undefined;
 }): SetOrder => setOrder;
+
+/** An empty table, except that it has met `members`, which therefore come first in the former order. */
+export function tableInOrder(order: SetOrder, members: readonly string[] = []): ValueTable {
+  const values = new ValueTable();
+  values.useSortedOrder(order === 'sorted');
+  for (const text of members) values.parse(text);
+  return values;
+}
+
+/** The `members` for a table that gives the sets within these values the same former order. */
+export const memberTexts = (values: ValueTable, ids: Iterable<number>): string[] =>
+  values.membersWithin(ids).map((id) => values.format(id));
 
 /** Makes the graph give its constants, states and arguments in the order that the project expects. */
 export function inPresumedOrder(graph: StateGraph, presumptions?: Presumptions): StateGraph {

@@ -93,8 +93,8 @@ async function prepareGraph(
 function prepareTraces(original: ReplayTarget, options: PrepareOptions): PreparedReplay {
   const { facts } = original;
   const { traces, values, variables, labels } = unpackTraces(original.traces!.traces);
-  const probeResultRows = (original.traces!.probes ?? []).flatMap((probe) =>
-    probe ? unpackProbe({ variables, values }, probe).allowed : [],
+  const probeResultRows = (original.traces!.savedFailures ?? []).flatMap((failure) =>
+    failure?.probe ? unpackProbe({ variables, values }, failure.probe).allowed : [],
   );
   const rows = [...traces.map(({ states }) => states), ...probeResultRows];
   const replies = createReplyDecoder(original, { variables, values, labels, rows }, options);
@@ -105,7 +105,6 @@ function prepareTraces(original: ReplayTarget, options: PrepareOptions): Prepare
     values,
     traces.map((trace) => pickedLabels.relabelTrace(trace, labels, arity)),
     { variables, labels: labels.filter((label) => !pickedLabels.hasPicks(label)) },
-    original.traces!.traces.ranked,
   );
   return { target: { ...original, traces: { ...original.traces!, traces: packed } }, replies };
 }

@@ -10,10 +10,10 @@
  */
 import { ValueIds } from '../../../tla/engine/entry/values.ts';
 import type { EdgeLabel, StateGraph } from '../../../tla/graph/graph.ts';
-import { ValueTable } from '../../../tla/value/table.ts';
+import type { ValueTable } from '../../../tla/value/table.ts';
 import type { TlaValue } from '../../../tla/value/value.ts';
 import { isSameState } from './steppedModel.ts';
-import type { SetOrder } from '../valueOrder.ts';
+import { tableInOrder, type SetOrder } from '../valueOrder.ts';
 import type { ModelCall, SteppedModel, Successors, Visit } from './steppedModel.ts';
 
 /** What a graph needs to know about a state in order to enter it. */
@@ -31,7 +31,7 @@ function withCapacity(array: Int32Array, length: number): Int32Array {
 
 export class GrowingGraph implements StateGraph {
   readonly variables: readonly string[];
-  readonly values = new ValueTable();
+  readonly values: ValueTable;
   /** The model's labels, followed by those with picked arguments, in the order of their discovery. */
   readonly labels: EdgeLabel[];
   /** The initial states. Node i is `starts[i]`. */
@@ -43,7 +43,7 @@ export class GrowingGraph implements StateGraph {
   edgeOffset: Int32Array = new Int32Array(1);
   edgeTarget: Int32Array = new Int32Array(0);
   edgeLabel: Int32Array = new Int32Array(0);
-  readonly #ids = new ValueIds(this.values);
+  readonly #ids: ValueIds;
   readonly #visitByNode: Visit[] = [];
   readonly #visitByEdge: Visit[] = [];
   readonly #enteredStarts: number[] = [];
@@ -61,8 +61,9 @@ export class GrowingGraph implements StateGraph {
   ) {
     this.#callByLabel = labels.map((_, label) => ({ label }));
     this.#reportedIds = variables.map(() => new Set());
-    const { values } = this;
-    values.useSortedOrder(setOrder === 'sorted');
+    const values = tableInOrder(setOrder);
+    this.values = values;
+    this.#ids = new ValueIds(values);
     this.variables = variables;
     this.labels = labels.map(({ action, args }) => ({
       action,

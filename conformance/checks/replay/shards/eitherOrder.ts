@@ -2,8 +2,7 @@
  * A project without `strict` does not say whether its binding was written before sets were sorted.
  * If such a binding fails only because they are, it gets the result of the former order, with a gap.
  * The wrong order only adds failures, so code that fails in both is reported in the one in which it
- * gets further. A saved failure is repeated in the order in which it was found, because the same
- * steps may miss the bug in the other one.
+ * gets further.
  *
  * Invariant: a failure is set aside only if it recurs after a run in the former order has passed. A
  * failure that depends on chance, or on what ran before, therefore is not blamed on the order.
@@ -12,12 +11,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { BindingError } from '../../../project/binding/binding.ts';
 import { isClean } from '../strategyResult.ts';
-import { savedOrderOf, type SetOrder } from '../valueOrder.ts';
+import type { SetOrder } from '../valueOrder.ts';
 import type { ReplaySettings, ShardJob } from './shard.ts';
 import { hasShardFailed, type ShardResult } from './shardResult.ts';
 
 /** The options of a shard that a repetition must reset or omit. */
-interface RepeatedOptions {
+export interface RepeatedOptions {
   readonly signal: AbortSignal;
   readonly part?: { readonly offered?: Uint8Array | undefined } | undefined;
 }
@@ -34,21 +33,14 @@ const otherFailureWarning =
 const formerFailureWarning =
   "sets arrived in their order of 0.5.0, because the code fails no later if they are sorted: set strict: '0.6' in the config to see that failure";
 
-const savedFailureWarnings: Record<SetOrder, string> = {
-  former:
-    "sets arrived in their order of 0.5.0, in which this failure was saved: if the binding relies on their being sorted, set strict: '0.6' in the config",
-  sorted:
-    "sets arrived sorted, as they did when this failure was saved: if the binding relies on their order of 0.5.0, set strict: '0.5' in the config",
-};
+export const untilFailure = { firstFailureOnly: true, continues: false, maxFailures: 1 };
 
-const untilFailure = { firstFailureOnly: true, continues: false, maxFailures: 1 };
-
-const withSettings = (job: ShardJob, changes: Partial<ReplaySettings>): ShardJob => ({
+export const withSettings = (job: ShardJob, changes: Partial<ReplaySettings>): ShardJob => ({
   ...job,
   settings: { ...job.settings, ...changes },
 });
 
-const inOrder = (job: ShardJob, valueOrder: SetOrder): ShardJob =>
+export const inOrder = (job: ShardJob, valueOrder: SetOrder): ShardJob =>
   withSettings(job, { presumptions: { ...job.settings.presumptions!, valueOrder } });
 
 export const inFormerOrder = (job: ShardJob): ShardJob => inOrder(job, 'former');
@@ -58,7 +50,7 @@ const withOrderGap = (result: ShardResult): ShardResult => ({
   gaps: [...result.gaps, orderGap()],
 });
 
-const withWarning = (result: ShardResult, warning: string): ShardResult => ({
+export const withWarning = (result: ShardResult, warning: string): ShardResult => ({
   ...result,
   warnings: [...result.warnings, warning],
 });
@@ -77,50 +69,15 @@ function firstFailureOf({ strategies }: ShardResult): unknown[] {
 }
 
 /** A `start` that always throws is an error and no failure, but the order may be its cause too. */
-function ignoreFailedStart(error: unknown): undefined {
+export function ignoreFailedStart(error: unknown): undefined {
   if (error instanceof BindingError && error.code === 'start') return undefined;
   throw error;
 }
 
-/** The orders of the saved failures that the job repeats. Without a spec, a binding receives no sets. */
-function savedOrdersOf({ graph, settings, savedOrders = [] }: ShardJob): SetOrder[] {
-  const schedules = graph === undefined ? [] : (settings.schedules ?? []);
-  return [...new Set([...savedOrders, ...schedules.map(savedOrderOf)])].sort();
-}
+export type Run<Options> = (job: ShardJob, options: Options) => Promise<ShardResult>;
 
-export const hasSavedOrder = (job: ShardJob): boolean => savedOrdersOf(job).length > 0;
-
-type Run<Options> = (job: ShardJob, options: Options) => Promise<ShardResult>;
-
-const isPass = (result: ShardResult, { signal }: RepeatedOptions): boolean =>
+export const isPass = (result: ShardResult, { signal }: RepeatedOptions): boolean =>
   !hasShardFailed(result) && result.strategies.every(isClean) && !signal.aborted;
-
-/** Only the saved orders decide the verdict. A run in the other one tells whether to give advice. */
-async function runInSavedOrders<Options extends RepeatedOptions>(
-  job: ShardJob,
-  options: Options,
-  run: Run<Options>,
-): Promise<ShardResult> {
-  let result: ShardResult | undefined;
-  for (const order of savedOrdersOf(job)) {
-    result = await run(inOrder(job, order), options);
-    if (isPass(result, options)) continue;
-    if (!hasShardFailed(result)) return result;
-    const failed = { ...result, orderOfFailure: order };
-    if (job.graph?.values.hasTwoOrders() === false) return failed;
-    const otherJob = inOrder(
-      withSettings(job, untilFailure),
-      order === 'former' ? 'sorted' : 'former',
-    );
-    // If the thread is lost meanwhile, the failure stands.
-    const other = await run(otherJob, { ...options, onInterim: undefined }).catch(
-      ignoreFailedStart,
-    );
-    const isDueToOrder = other !== undefined && isPass(other, options);
-    return isDueToOrder ? withWarning(failed, savedFailureWarnings[order]) : failed;
-  }
-  return result!;
-}
 
 export async function runInEitherOrder<Options extends RepeatedOptions>(
   job: ShardJob,
@@ -128,7 +85,6 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   run: Run<Options>,
 ): Promise<ShardResult> {
   if (job.settings.presumptions?.valueOrder !== 'either') return run(job, options);
-  if (hasSavedOrder(job)) return runInSavedOrders(job, options, run);
   const offeredBefore = options.part?.offered?.slice() ?? [];
   const firstRun = run(job, options);
   const sorted = await firstRun.catch(ignoreFailedStart);

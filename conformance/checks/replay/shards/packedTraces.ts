@@ -15,14 +15,11 @@ import { hashParts } from '../../../base/cache/contentHash.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import { argumentTexts } from '../coverage.ts';
 import type { Probe } from '../driver.ts';
-import type { SetOrder } from '../valueOrder.ts';
 
 export interface PackedTraces {
   readonly variables: readonly string[];
   /** The distinct values, as TLA+ text. The `states` of each trace hold indexes into this list. */
   readonly texts: readonly string[];
-  /** The values that the table must meet first, in this order, to give sets their former order. */
-  readonly ranked: readonly string[];
   readonly traces: readonly {
     readonly states: Int32Array;
     readonly labels: readonly (PackedLabel | undefined)[];
@@ -39,7 +36,6 @@ export function packTraces(
   values: ValueTable,
   traces: readonly Trace[],
   model: { readonly variables: readonly string[]; readonly labels: readonly EdgeLabel[] },
-  ranked: readonly string[] = [],
 ): PackedTraces {
   const indexById = new Map<number, number>();
   const texts: string[] = [];
@@ -57,7 +53,6 @@ export function packTraces(
   return {
     variables: model.variables,
     texts,
-    ranked,
     traces: packed,
     labels: model.labels.map((l) => pack(l)!),
   };
@@ -66,11 +61,10 @@ export function packTraces(
 /**
  * A cache key that hashes the traces' entire content, so it does not depend on how they were made.
  */
-export function hashTraces({ variables, texts, ranked, traces, labels }: PackedTraces): string {
+export function hashTraces({ variables, texts, traces, labels }: PackedTraces): string {
   const content = {
     variables,
     texts,
-    ranked,
     labels,
     steps: traces.map((trace) => [trace.labels, trace.choices]),
   };
@@ -86,12 +80,9 @@ interface UnpackedTraces {
 }
 
 export function unpackTraces(
-  { variables, texts, ranked, traces, labels }: PackedTraces,
-  setOrder: SetOrder = 'sorted',
+  { variables, texts, traces, labels }: PackedTraces,
+  values = new ValueTable(),
 ): UnpackedTraces {
-  const values = new ValueTable();
-  values.useSortedOrder(setOrder === 'sorted');
-  for (const text of ranked) values.parse(text);
   const ids = texts.map((text) => values.parse(text));
   const labelCache = new Map<string, EdgeLabel>();
   const unpack = (label: PackedLabel): EdgeLabel => {

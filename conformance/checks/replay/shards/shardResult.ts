@@ -80,6 +80,23 @@ export function withUncaught(
   return { ...result, uncaught: [...result.uncaught, ...failures] };
 }
 
+/** The result of one thread that has done its work in two runs. */
+export function joinRuns(first: ShardResult, second: ShardResult): ShardResult {
+  return {
+    // What describes the binding is alike in both, and what describes a failure is that of the first.
+    ...second,
+    ...first,
+    strategies: [...first.strategies, ...second.strategies],
+    uncaught: [...first.uncaught, ...second.uncaught],
+    gaps: [...first.gaps, ...second.gaps],
+    warnings: [...first.warnings, ...second.warnings],
+    reachedGoals: [...first.reachedGoals, ...second.reachedGoals],
+    timedOut: first.timedOut || second.timedOut,
+    seconds: first.seconds + second.seconds,
+    conduct: mergeConduct([first, second].flatMap(({ conduct }) => conduct ?? [])),
+  };
+}
+
 export function hasShardFailed({ strategies, uncaught }: ShardResult): boolean {
   return uncaught.length > 0 || strategies.some(hasFailed);
 }

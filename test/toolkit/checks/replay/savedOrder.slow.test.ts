@@ -133,10 +133,12 @@ const stuckRoute =
       },
     });
 
+const byConstant = stuckRoute(({ regions }) => [...regions]);
+
 const subjects = {
   'a wrong step': skippingDrain,
   'a race': racingDrain,
-  'a bug by the order of a constant': stuckRoute(({ regions }) => [...regions]),
+  'a bug by the order of a constant': byConstant,
   'a bug by the order of an argument': stuckRoute((_, among) => [...among]),
 };
 
@@ -178,7 +180,7 @@ function asReleased(path: string) {
   const { bisimEvidence: _, setOrder: __, ...file } = JSON.parse(readFileSync(path, 'utf8'));
   if (file['#meta'] === undefined) return file;
   const { bisim, description } = file['#meta'];
-  const failure = { ...JSON.parse(bisim), setOrder: undefined, ranks: undefined };
+  const failure = { ...JSON.parse(bisim), setOrder: undefined, members: undefined };
   return { ...file, '#meta': { format: 'ITF', description, bisim: JSON.stringify(failure) } };
 }
 
@@ -225,13 +227,102 @@ describe.each([
   });
 });
 
-it('rejects a trace whose ranks are not values', async () => {
-  const tree = new SourceTree(files);
-  const broken = skippingDrain(tree, 0);
-  const itf = JSON.parse(readFileSync(await saveFailure(tree, broken, '0.5'), 'utf8'));
-  itf['#meta'].bisim = JSON.stringify({ ...JSON.parse(itf['#meta'].bisim), ranks: [[0, '{']] });
-  tree.write({ 'damaged.itf.json': itf });
-  await expect(repeat(broken, [tree.path('damaged.itf.json')])).rejects.toThrow(
-    /damaged.itf.json is not a valid trace: in its `ranks`/,
-  );
+/** Returns a copy of a saved trace, with these changes to what it says about its failure. */
+function editedCopy(tree: SourceTree, path: string, changes: object): string {
+  const itf = JSON.parse(readFileSync(path, 'utf8'));
+  itf['#meta'].bisim = JSON.stringify({ ...JSON.parse(itf['#meta'].bisim), ...changes });
+  tree.write({ 'edited.itf.json': itf });
+  return tree.path('edited.itf.json');
+}
+
+describe('a trace in the former order', () => {
+  it.each([0, 1, 2])('recurs if a guided walk found it at position %i', async (position) => {
+    const tree = new SourceTree(files);
+    const broken = byConstant(tree, position);
+    const saved = await saveFailure(tree, broken, '0.5', { mode: 'guided', steps: 200 });
+    expect((await repeat(broken, [saved])).verdict).toBe('violation');
+  });
+
+  it('recurs beside one whose graph had another order', async () => {
+    const tree = new SourceTree(files);
+    const broken = byConstant(tree, 0);
+    const saved = await saveFailure(tree, broken, '0.5');
+    const { constants } = JSON.parse(
+      JSON.parse(readFileSync(saved, 'utf8'))['#meta'].bisim,
+    ).members;
+    const members = { constants: constants.toReversed(), steps: [] };
+    const passing = editedCopy(tree, saved, { members });
+    expect((await repeat(broken, [passing])).verdict).toBe('ok');
+    for (const traces of [
+      [saved, passing],
+      [passing, saved],
+    ])
+      expect(await repeat(broken, traces)).toMatchObject({ verdict: 'violation', paths: 2 });
+  });
+
+  it('waives its bug without strict, and says in which order the code ran', async () => {
+    const tree = new SourceTree(files);
+    const broken = byConstant(tree, 0);
+    const waivers = { [await saveFailure(tree, broken, '0.5')]: 'a known bug' };
+    const options = { checker: 'engine', gaps: { strict: false } } as const;
+    const { report } = await replayBinding({ ...broken, waivers }, options);
+    expect(report.verdict).toBe('ok');
+    expect(report.gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+  });
+
+  it('passes with a warning if strict chooses the other order', async () => {
+    const tree = new SourceTree(files);
+    const broken = byConstant(tree, 0);
+    const traces = [await saveFailure(tree, broken, '0.5')];
+    const { report } = await replayBinding(broken, { traces, gaps: { strict: '0.6' } });
+    expect(report.failures).toEqual([]);
+    expect(JSON.stringify(report.warnings)).toContain('replay the whole model too');
+  });
+
+  it.each([
+    { changes: { setOrder: 'Former' }, place: 'setOrder' },
+    { changes: { members: { constants: ['{'], steps: [] } }, place: 'members.constants.0' },
+  ])('is rejected if its $place is damaged', async ({ changes, place }) => {
+    const tree = new SourceTree(files);
+    const broken = skippingDrain(tree, 0);
+    const damaged = editedCopy(tree, await saveFailure(tree, broken, '0.5'), changes);
+    await expect(repeat(broken, [damaged])).rejects.toThrow(`not a valid saved failure: ${place}:`);
+  });
+});
+
+describe('a binding that clears "west" only in the former order', () => {
+  const reliant = (tree: SourceTree) => byConstant(tree, 2);
+
+  function throwingIn(action: string, binding: AnyRunningBinding): AnyRunningBinding {
+    const mistyped = () => {
+      throw new Error('a typing error');
+    };
+    return { ...binding, actions: { ...binding.actions, [action]: mistyped } };
+  }
+
+  /** Saves the path on which "west" is cleared. */
+  function saveClearing(tree: SourceTree, strict: Strict): Promise<string> {
+    const steps = [{ target: 'none' }, { target: 'west' }, { target: 'none' }];
+    tree.write({ 'west.itf.json': { vars: ['target'], states: steps } });
+    const traces = [tree.path('west.itf.json')];
+    return saveFailure(tree, throwingIn('Clear', reliant(tree)), strict, { traces });
+  }
+
+  it('passes a trace in sorted order once the bug that hid its reliance is fixed', async () => {
+    const tree = new SourceTree(files);
+    const traces = [await saveClearing(tree, false)];
+    expect((await repeat(throwingIn('Clear', reliant(tree)), traces)).verdict).toBe('violation');
+    const { verdict, gaps } = await repeat(reliant(tree), traces);
+    expect(verdict).toBe('ok');
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+  });
+
+  it('passes traces of both orders together, if it passes each', async () => {
+    const tree = new SourceTree(files);
+    const former = await saveClearing(tree, '0.5');
+    const sorted = await saveFailure(tree, throwingIn('East', byConstant(tree, fixed)), '0.6');
+    const { verdict, gaps } = await repeat(reliant(tree), [former, sorted]);
+    expect(verdict).toBe('ok');
+    expect(gaps).not.toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+  });
 });

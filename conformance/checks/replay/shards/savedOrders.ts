@@ -1,0 +1,124 @@
+/**
+ * Repeats each saved failure with sets in the order in which it was found, because the same steps may
+ * miss its bug in another one. A version of `strict` still chooses between sorted and former.
+ *
+ * Invariant: failures that need different orders never share a run.
+ */
+import { groupBy } from '../../../base/collections/groupBy.ts';
+import type { ReplayFailure } from '../../../results/replay/failure.ts';
+import type { SavedFailureInfo } from '../savedFailure.ts';
+import { presumedOrder, savedOrderOf, type SetOrder } from '../valueOrder.ts';
+import {
+  ignoreFailedStart,
+  inOrder,
+  isPass,
+  untilFailure,
+  withSettings,
+  withWarning,
+  type RepeatedOptions,
+  type Run,
+} from './eitherOrder.ts';
+import { shardOf, type ShardJob } from './shard.ts';
+import { hasShardFailed, joinRuns, type ShardResult } from './shardResult.ts';
+
+interface Runs<Options> {
+  readonly inOneOrder: Run<Options>;
+  /** Chooses the order as for a replay of the whole model. */
+  readonly afresh: Run<Options>;
+}
+
+/** The traces or schedules of a job that were saved alike. Other traces have no `order`. */
+interface Group {
+  readonly job: ShardJob;
+  readonly order?: SetOrder | undefined;
+  /** Whether the files state that order. Those of 0.5.0 do not. */
+  readonly isRecorded?: boolean;
+}
+
+const dueToOrderWarnings: Record<SetOrder, string> = {
+  former:
+    "sets arrived in their order of 0.5.0, in which this failure was saved: if the binding relies on their being sorted, set strict: '0.6' in the config",
+  sorted:
+    "sets arrived sorted, as they did when this failure was saved: if the binding relies on their order of 0.5.0, set strict: '0.5' in the config",
+};
+
+const overruledWarning =
+  'a failure was saved with sets in another order than `strict` now chooses, so its steps may miss the bug: replay the whole model too';
+
+const opposite = (order: SetOrder): SetOrder => (order === 'former' ? 'sorted' : 'former');
+
+function traceGroups(job: ShardJob, failures: NonNullable<ShardJob['savedFailures']>): Group[] {
+  const keyOf = (number: number): string => {
+    const failure = failures[number];
+    return JSON.stringify(failure ? [failure.setOrder, failure.members] : null);
+  };
+  const groups = groupBy(shardOf(failures.keys(), job.shard), keyOf);
+  return Array.from(groups.values(), (traceNumbers) => {
+    const failure = failures[traceNumbers[0]!];
+    return {
+      job: { ...job, traceNumbers, members: failure?.members },
+      order: failure && savedOrderOf(failure),
+      isRecorded: failure?.setOrder !== undefined,
+    };
+  });
+}
+
+function groupsOf(job: ShardJob): Group[] {
+  const { savedFailures, graph, settings } = job;
+  if (savedFailures !== undefined) return traceGroups(job, savedFailures);
+  // Without a spec, a binding receives no sets.
+  if (settings.schedules === undefined || graph === undefined) return [];
+  return Array.from(groupBy(settings.schedules, savedOrderOf), ([order, schedules]) => ({
+    job: withSettings(job, { schedules }),
+    order,
+    isRecorded: schedules.some(({ setOrder }) => setOrder !== undefined),
+  }));
+}
+
+/** The kind of a wrong step depends on whether the replay has a graph, so only exceptions are told apart. */
+const isRecurrence = (failure: ReplayFailure, saved: SavedFailureInfo): boolean =>
+  failure.action === saved.action && (failure.kind === 'threw') === (saved.kind === 'threw');
+
+/** Whether traces fail, but none as it was saved. */
+function failsOtherwise({ savedFailures, traceNumbers }: ShardJob, result: ShardResult): boolean {
+  if (traceNumbers === undefined || result.uncaught.length > 0) return false;
+  const saved = traceNumbers.map((number) => savedFailures![number]!);
+  const failures = result.strategies.flatMap((each) => each.failures);
+  return !failures.some((failure) => saved.some((each) => isRecurrence(failure, each)));
+}
+
+async function runGroup<Options extends RepeatedOptions>(
+  { job, order, isRecorded = false }: Group,
+  options: Options,
+  runs: Runs<Options>,
+): Promise<ShardResult> {
+  const { presumptions } = job.settings;
+  if (order === undefined) return runs.afresh(job, options);
+  if (presumptions?.valueOrder !== 'either') {
+    const result = await runs.inOneOrder(job, options);
+    const isOverruled = isRecorded && order !== presumedOrder(presumptions);
+    return isOverruled && !hasShardFailed(result) ? withWarning(result, overruledWarning) : result;
+  }
+
+  const result = await runs.inOneOrder(inOrder(job, order), options);
+  if (!hasShardFailed(result) || job.graph?.values.hasTwoOrders() === false) return result;
+  // If the thread is lost from here on, the failure stands.
+  const laterOptions = { ...options, onInterim: undefined };
+  // The bug may have hidden that the binding relies on the former order.
+  if (order === 'sorted' && failsOtherwise(job, result)) return runs.afresh(job, laterOptions);
+  const otherJob = inOrder(withSettings(job, untilFailure), opposite(order));
+  const other = await runs.inOneOrder(otherJob, laterOptions).catch(ignoreFailedStart);
+  const failed = { ...result, orderOfFailure: order };
+  const isDueToOrder = other !== undefined && isPass(other, options);
+  return isDueToOrder ? withWarning(failed, dueToOrderWarnings[order]) : failed;
+}
+
+export async function runInSavedOrders<Options extends RepeatedOptions>(
+  job: ShardJob,
+  options: Options,
+  runs: Runs<Options>,
+): Promise<ShardResult> {
+  const results: ShardResult[] = [];
+  for (const group of groupsOf(job)) results.push(await runGroup(group, options, runs));
+  return results.length === 0 ? runs.afresh(job, options) : results.reduce(joinRuns);
+}
