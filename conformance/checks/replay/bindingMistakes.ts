@@ -34,16 +34,20 @@ const reviewedFailuresMax = 3;
 const probedLabelsMax = 200;
 const reviewedKinds = new Set(['missing', 'forbidden', 'init', 'threw', 'view']);
 
+export function hasNeverStarted(results: readonly StrategyResult[]): boolean {
+  const failures = results.flatMap((each) => each.failures);
+  const hasSteps = results.some(({ steps }) => steps > 0);
+  const isStart = ({ error }: ReplayFailure): boolean => error?.during === 'start';
+  return failures.length > 0 && !hasSteps && failures.every(isStart);
+}
+
 /** Code that never started has violated nothing, so this throws instead. */
 export async function rejectFailedStart(
   context: Context,
   results: readonly StrategyResult[],
 ): Promise<void> {
-  const failures = results.flatMap((each) => each.failures);
-  const hasSteps = results.some(({ steps }) => steps > 0);
-  const isStart = ({ error }: ReplayFailure): boolean => error?.during === 'start';
-  const [first] = failures;
-  if (first === undefined || hasSteps || !failures.every(isStart)) return;
+  const [first] = results.flatMap((each) => each.failures);
+  if (first === undefined || !hasNeverStarted(results)) return;
   if (adapterOf(context.binding) !== undefined) return;
   const mistake = await findMistake(context, first, undefined);
   const frame = throwingFrame(first.error);

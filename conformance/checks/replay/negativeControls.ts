@@ -15,7 +15,7 @@ import { type Path, shortestPath } from '../../tla/graph/tour.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
 import { edgesOf } from './compare.ts';
-import { capabilitiesOf, type CodeBinding, type Driver, driverFor } from './driver.ts';
+import { capabilitiesOf, type CodeBinding, type Driver, driverFor, type Probe } from './driver.ts';
 import { fingerprintOf, type Visit } from './guided/steppedModel.ts';
 import { type Strategy, uniformStrategy } from './guided/strategy.ts';
 import { Walker } from './guided/walker.ts';
@@ -88,7 +88,19 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
     const what = `a ${noun} of ${name} with a corrupted state`;
     return corrupted ? runCase(what, graph, (driver) => driver.followTrace(corrupted)) : [];
   };
-  if (graph.nodeCount === 0) return traces?.[0] ? withCorruptedState('trace', traces[0].trace) : [];
+  const ofTrace = async (trace: Trace, probe: Probe | undefined): Promise<NegativeControl[]> => {
+    const controls = await withCorruptedState('trace', trace);
+    const accepted = controls.find(({ rejected }) => !rejected);
+    if (accepted === undefined || trace.length > 1 || !probe?.allowed.length) return controls;
+    // Code that starts from the state that it is given adopts a corrupted one too.
+    const allowed = probe.allowed.map(
+      (states) => corruptStates({ ...trace, states }, [0], hidden)!.states,
+    );
+    return runCase(accepted.what, graph, (driver) =>
+      driver.followTrace(trace, { ...probe, allowed }),
+    );
+  };
+  if (graph.nodeCount === 0) return traces?.[0] ? ofTrace(traces[0].trace, traces[0].probe) : [];
   const { hasImmutableStates, refines } = capabilitiesOf(binding);
   const takenEdge = edgesOf(context, [...graph.initial]).find((each) => context.coverage.has(each));
   if (hasKnownBug && !refines) {

@@ -5,8 +5,7 @@
  * Invariant: failures that need different orders never share a run.
  */
 import { groupBy } from '../../../base/collections/groupBy.ts';
-import type { ReplayFailure } from '../../../results/replay/failure.ts';
-import type { SavedFailureInfo } from '../savedFailure.ts';
+import { hasNeverStarted } from '../bindingMistakes.ts';
 import { presumedOrder, savedOrderOf, type SetOrder } from '../valueOrder.ts';
 import {
   ignoreFailedStart,
@@ -75,18 +74,6 @@ function groupsOf(job: ShardJob): Group[] {
   }));
 }
 
-/** The kind of a wrong step depends on whether the replay has a graph, so only exceptions are told apart. */
-const isRecurrence = (failure: ReplayFailure, saved: SavedFailureInfo): boolean =>
-  failure.action === saved.action && (failure.kind === 'threw') === (saved.kind === 'threw');
-
-/** Whether traces fail, but none as it was saved. */
-function failsOtherwise({ savedFailures, traceNumbers }: ShardJob, result: ShardResult): boolean {
-  if (traceNumbers === undefined || result.uncaught.length > 0) return false;
-  const saved = traceNumbers.map((number) => savedFailures![number]!);
-  const failures = result.strategies.flatMap((each) => each.failures);
-  return !failures.some((failure) => saved.some((each) => isRecurrence(failure, each)));
-}
-
 async function runGroup<Options extends RepeatedOptions>(
   { job, order, isRecorded = false }: Group,
   options: Options,
@@ -102,10 +89,8 @@ async function runGroup<Options extends RepeatedOptions>(
 
   const result = await runs.inOneOrder(inOrder(job, order), options);
   if (!hasShardFailed(result) || job.graph?.values.hasTwoOrders() === false) return result;
-  // If the thread is lost from here on, the failure stands.
+  // This run decides only whether to give advice. If the thread is lost in it, the failure stands.
   const laterOptions = { ...options, onInterim: undefined };
-  // The bug may have hidden that the binding relies on the former order.
-  if (order === 'sorted' && failsOtherwise(job, result)) return runs.afresh(job, laterOptions);
   const otherJob = inOrder(withSettings(job, untilFailure), opposite(order));
   const other = await runs.inOneOrder(otherJob, laterOptions).catch(ignoreFailedStart);
   const failed = { ...result, orderOfFailure: order };
@@ -118,7 +103,14 @@ export async function runInSavedOrders<Options extends RepeatedOptions>(
   options: Options,
   runs: Runs<Options>,
 ): Promise<ShardResult> {
+  const groups = groupsOf(job);
+  const [first = { job }] = groups;
+  if (groups.length <= 1) return runGroup(first, options, runs);
   const results: ShardResult[] = [];
-  for (const group of groupsOf(job)) results.push(await runGroup(group, options, runs));
-  return results.length === 0 ? runs.afresh(job, options) : results.reduce(joinRuns);
+  for (const [runNumber, group] of groups.entries())
+    results.push(await runGroup({ ...group, job: { ...group.job, runNumber } }, options, runs));
+  const joined = results.reduce(joinRuns);
+  // Alone, a run reports that as an error of the binding.
+  if (hasNeverStarted(joined.strategies)) await runGroup(first, options, runs);
+  return joined;
 }

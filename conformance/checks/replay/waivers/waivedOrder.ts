@@ -18,9 +18,11 @@ export async function runInWaivedOrder(
   const result = await run(inFormerOrder(job));
   const text =
     'a known bug was saved with sets in their order of 0.5.0, so the code got that order';
+  const next =
+    "Set strict: '0.5' in the config to keep the order, or strict: '0.6' and save the failure again.";
   return {
     ...result,
-    gaps: [...result.gaps, gap('order-of-sets', text)],
+    gaps: [...result.gaps, gap('order-of-sets', text, { next })],
     orderOfFailure: 'former',
   };
 }

@@ -308,13 +308,12 @@ describe('a binding that clears "west" only in the former order', () => {
     return saveFailure(tree, throwingIn('Clear', reliant(tree)), strict, { traces });
   }
 
-  it('passes a trace in sorted order once the bug that hid its reliance is fixed', async () => {
+  // The same trace cannot tell this from a bug whose exception is now swallowed.
+  it('fails a trace in sorted order in another way than it was saved, with advice', async () => {
     const tree = new SourceTree(files);
-    const traces = [await saveClearing(tree, false)];
-    expect((await repeat(throwingIn('Clear', reliant(tree)), traces)).verdict).toBe('violation');
-    const { verdict, gaps } = await repeat(reliant(tree), traces);
-    expect(verdict).toBe('ok');
-    expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+    const { verdict, warnings } = await repeat(reliant(tree), [await saveClearing(tree, false)]);
+    expect(verdict).toBe('violation');
+    expect(JSON.stringify(warnings)).toContain("set strict: '0.5'");
   });
 
   it('passes traces of both orders together, if it passes each', async () => {
@@ -324,5 +323,59 @@ describe('a binding that clears "west" only in the former order', () => {
     const { verdict, gaps } = await repeat(reliant(tree), [former, sorted]);
     expect(verdict).toBe('ok');
     expect(gaps).not.toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+  });
+});
+
+describe('code that starts from the state that it is given', () => {
+  const counterFiles = {
+    'Count.tla': String.raw`---- MODULE Count ----
+VARIABLES key, n
+Init == key \in {0, 1} /\ n = 0
+Add == n = 0 /\ n' = 1 /\ key' = key
+Next == Add
+====`,
+    'Count.cfg': 'INIT Init NEXT Next CHECK_DEADLOCK FALSE',
+  };
+
+  /** `start` and `Add` each throw for the listed keys. */
+  const counter = (tree: SourceTree, throws: { start?: number[]; Add?: number[] } = {}) =>
+    defineRunningBinding<{ key: number; n: number }>({
+      ...modelOf(tree, 'Count'),
+      overlap: false,
+      start(_constants, initial) {
+        const { key, n } = initial as { key: number; n: number };
+        if (throws.start?.includes(key)) throw new Error('no such key');
+        return { key, n };
+      },
+      observe: ({ key, n }) => ({ key, n }),
+      actions: {
+        Add(state) {
+          if (state.n !== 0) return false;
+          if (throws.Add?.includes(state.key)) throw new Error('an overflow');
+          state.n = 1;
+          return true;
+        },
+      },
+    });
+
+  /** One failure at the first call for each key, in different orders. */
+  const saveBoth = async (tree: SourceTree) => [
+    await saveFailure(tree, counter(tree, { Add: [0] }), '0.5'),
+    await saveFailure(tree, counter(tree, { Add: [1] }), '0.6'),
+  ];
+
+  it('passes failures of its first call once they are fixed, with one self-test', async () => {
+    const tree = new SourceTree(counterFiles);
+    const { verdict, knownBad } = await repeat(counter(tree), await saveBoth(tree));
+    expect(verdict).toBe('ok');
+    expect(knownBad).toMatchObject([{ rejected: true }]);
+  });
+
+  it('has a violation if `start` throws in one run, and an error if it throws in all', async () => {
+    const tree = new SourceTree(counterFiles);
+    const traces = await saveBoth(tree);
+    const { verdict } = await repeat(counter(tree, { start: [0], Add: [1] }), traces);
+    expect(verdict).toBe('violation');
+    await expect(repeat(counter(tree, { start: [0, 1] }), traces)).rejects.toThrow('no such key');
   });
 });
