@@ -12,7 +12,7 @@ import type { DriverOptions, Probe } from './driver.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
 import { setOrderSchema } from '../../results/schemas/schedule.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
-import { ValueTable } from '../../tla/value/table.ts';
+import { isValueText } from '../../tla/value/table.ts';
 import { memberTexts } from './valueOrder.ts';
 
 const metadataKey = 'bisim';
@@ -44,15 +44,6 @@ const orderSchema = z.object({
 });
 
 export type SavedFailureInfo = z.output<typeof savedFailureSchema> & z.output<typeof orderSchema>;
-
-function isValueText(text: string): boolean {
-  try {
-    new ValueTable().parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 function membersOfSteps({ values, states, labels }: Trace, probe: Probe | undefined): string[] {
   const args = [...labels, probe?.label].flatMap((label) => label?.args ?? []);

@@ -5,7 +5,7 @@ import { ifEvaluable, parseValue, textOf } from '../../tla/engine/entry/values.t
 import { patternOf } from '../../project/recording/pattern.ts';
 import type { Values } from '../../project/recording/recording.ts';
 import type { GivenStep } from '../../tla/value/stepText.ts';
-import { canonicalText, ValueTable } from '../../tla/value/table.ts';
+import { canonicalText, isValueText } from '../../tla/value/table.ts';
 import type { MatchResult } from './matchTrace.ts';
 import type { EventLocation, Rejection } from './rejection.ts';
 import { rejectionLine } from '../../results/rejectionSummary.ts';
@@ -42,7 +42,7 @@ function recordedValues({ trace, matched, rejection }: TraceResult): Record<stri
     if (change.kind === 'is') {
       const pattern = patternOf(change.value);
       if (pattern.kind === 'is') values[name] = canonicalText(pattern.value);
-    } else if (isValue(before)) {
+    } else if (isValueText(before)) {
       const after = ifEvaluable(() => updaterOf(change.parts)(parseValue(before)));
       if (after !== undefined) values[name] = textOf(after);
     }
@@ -54,7 +54,8 @@ const callOf = ({ actions, args }: Pick<EventLocation, 'actions' | 'args'>): Giv
   ...(actions.length > 0 && { action: actions.join(' then ') }),
   args: Object.entries(args)
     .map(([name, value]) => ({ name, value }))
-    .filter(({ value }) => isValue(value)),
+    // An argument may be described by a pattern, and not by a value.
+    .filter(({ value }) => isValueText(value)),
 });
 
 export function matchedPrefix(
@@ -90,7 +91,7 @@ export function rejectedSteps(rejection: Rejection, run: RejectedRun | undefined
   const recorded = differences.map((each) => [each.variable, each.recorded] as const);
   const values = {
     ...run?.recorded,
-    ...Object.fromEntries(recorded.filter(([, text]) => isValue(text))),
+    ...Object.fromEntries(recorded.filter(([, text]) => isValueText(text))),
   };
   if (event === undefined) return [{ state: { ...state, ...values }, problem }];
   const start = { state, label: 'the state before the rejected event' };
@@ -98,17 +99,4 @@ export function rejectedSteps(rejection: Rejection, run: RejectedRun | undefined
     ...(run?.prefix.length ? run.prefix : [start]),
     { ...callOf(event), state: values, problem },
   ];
-}
-
-/**
- * Whether the text is a TLA+ value. The text of an argument or a difference may describe a pattern
- * instead.
- */
-function isValue(text: string): boolean {
-  try {
-    new ValueTable().parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }

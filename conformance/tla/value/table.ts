@@ -109,6 +109,16 @@ export class ValueTable {
   }
 }
 
+/** Whether `ValueTable.parse` accepts the text. */
+export function isValueText(text: string): boolean {
+  try {
+    new ValueTable().parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** Like `table.value`, but sets and maps are in the order in which the table first met their parts. */
 export function unsortedValue(table: ValueTable, id: ValueId): TlaValue {
   const { store } = table;
