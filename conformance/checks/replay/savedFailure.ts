@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { stateText } from '../../tla/graph/graph.ts';
-import { writeItf } from '../../tla/graph/traces/itf.ts';
+import { factsOfItf, withItfFacts, writeItf } from '../../tla/graph/traces/itf.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import { argumentTexts } from './coverage.ts';
 import type { DriverOptions, Probe } from './driver.ts';
@@ -13,6 +13,7 @@ import type { ReplayFailure } from '../../results/replay/failure.ts';
 import { setOrderSchema } from '../../results/schemas/schedule.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { isValueText } from '../../tla/value/table.ts';
+import { withScheduleFields } from './schedules/savedSchedule.ts';
 import { memberTexts } from './valueOrder.ts';
 
 const metadataKey = 'bisim';
@@ -75,6 +76,21 @@ export function serializeFailureTrace(
   };
   const facts = { description: `${kind}: ${summary}`, [metadataKey]: JSON.stringify(saved) };
   return writeItf(trace, { parameterNames, facts });
+}
+
+/**
+ * Marks a failure as one that occurs in both orders of sets. `formerFile` is its file from the run in the
+ * former order, which alone records that order.
+ */
+export function savedForEitherOrder(failure: ReplayFailure, formerFile: string): ReplayFailure {
+  const change = { setOrder: 'either' } as const;
+  if (failure.schedule !== undefined) {
+    const schedule = { ...failure.schedule, ...change };
+    return { ...failure, schedule, trace: withScheduleFields(formerFile, change) };
+  }
+  const saved = JSON.parse(factsOfItf(formerFile)[metadataKey]!) as SavedFailureInfo;
+  const facts = { [metadataKey]: JSON.stringify({ ...saved, ...change }) };
+  return { ...failure, trace: withItfFacts(formerFile, facts) };
 }
 
 function parseJson(text: string | undefined): unknown {

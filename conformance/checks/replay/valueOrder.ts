@@ -3,7 +3,10 @@ import type { Presumptions } from '../../base/verdict/presumptions.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 
-export type SetOrder = Exclude<Presumptions['valueOrder'], 'either'>;
+/** The order in which a failure occurs. With `either`, it occurs alike in both. */
+export type SavedOrder = Presumptions['valueOrder'];
+
+export type SetOrder = Exclude<SavedOrder, 'either'>;
 
 /** A project that presumes neither order is first checked with sorted sets. */
 export const presumedOrder = (presumptions?: Presumptions): SetOrder =>
@@ -13,8 +16,8 @@ export const presumedOrder = (presumptions?: Presumptions): SetOrder =>
 export const savedOrderOf = ({
   setOrder = 'former',
 }: {
-  readonly setOrder?: SetOrder | undefined;
-}): SetOrder => setOrder;
+  readonly setOrder?: SavedOrder | undefined;
+}): SavedOrder => setOrder;
 
 /** An empty table, except that it has met `members`, which therefore come first in the former order. */
 export function tableInOrder(order: SetOrder, members: readonly string[] = []): ValueTable {

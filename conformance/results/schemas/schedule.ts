@@ -3,8 +3,11 @@ import { z } from 'zod';
 import type { Cost } from '../../base/runtime/scheduler.ts';
 import { count, type FieldsOf } from './fields.ts';
 
-/** The order in which sets and maps reach a binding: sorted, or as they did up to 0.5.0. */
-export const setOrderSchema = z.enum(['sorted', 'former']);
+/**
+ * The order in which sets and maps reached a binding that failed: sorted, or as they did up to 0.5.0.
+ * With `either`, it failed alike in both.
+ */
+export const setOrderSchema = z.enum(['sorted', 'former', 'either']);
 
 /** Everything needed to run a schedule again. */
 export const savedScheduleSchema = z.object({

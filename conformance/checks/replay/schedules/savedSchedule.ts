@@ -21,6 +21,8 @@ const hint = 'Pass a file that bisim replay --save or bisim fuzz --save wrote.';
 /** A fault that the process outlives. */
 export const isSurvivedFault = ({ take }: Decision): boolean => /: (fail|timeout)$/.test(take);
 
+const fileText = (file: object): string => `${JSON.stringify(file, undefined, 2)}\n`;
+
 export function serializeSchedule(
   binding: string,
   {
@@ -34,7 +36,7 @@ export function serializeSchedule(
   },
 ): string {
   const { seed, decisions, timesRequests, mayStop, setOrder } = schedule!;
-  const file = {
+  return fileText({
     schema,
     binding,
     description: `${kind}: ${summary}`,
@@ -43,8 +45,12 @@ export function serializeSchedule(
     mayStop,
     setOrder,
     decisions,
-  };
-  return `${JSON.stringify(file, undefined, 2)}\n`;
+  });
+}
+
+/** Adds or replaces fields in a text from `serializeSchedule`. */
+export function withScheduleFields(text: string, fields: object): string {
+  return fileText({ ...(JSON.parse(text) as object), ...fields });
 }
 
 function reject(name: string, problem: string): never {

@@ -6,22 +6,24 @@
  */
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { hasNeverStarted } from '../bindingMistakes.ts';
-import { presumedOrder, savedOrderOf, type SetOrder } from '../valueOrder.ts';
+import { presumedOrder, savedOrderOf, type SavedOrder, type SetOrder } from '../valueOrder.ts';
 import {
   ignoreFailedStart,
   inOrder,
   isPass,
+  mayHaveTwoOrders,
+  runInEitherOrder,
   untilFailure,
   withSettings,
   withWarning,
   type RepeatedOptions,
   type Run,
+  type Runs,
 } from './eitherOrder.ts';
 import { shardOf, type ShardJob } from './shard.ts';
 import { hasShardFailed, joinRuns, type ShardResult } from './shardResult.ts';
 
-interface Runs<Options> {
-  readonly inOneOrder: Run<Options>;
+interface GroupRuns<Options> extends Runs<Options> {
   /** Chooses the order as for a replay of the whole model. */
   readonly afresh: Run<Options>;
 }
@@ -29,7 +31,7 @@ interface Runs<Options> {
 /** The traces or schedules of a job that were saved alike. Other traces have no `order`. */
 interface Group {
   readonly job: ShardJob;
-  readonly order?: SetOrder | undefined;
+  readonly order?: SavedOrder | undefined;
   /** Whether the files state that order. Those of 0.5.0 do not. */
   readonly isRecorded?: boolean;
 }
@@ -77,10 +79,12 @@ function groupsOf(job: ShardJob): Group[] {
 async function runGroup<Options extends RepeatedOptions>(
   { job, order, isRecorded = false }: Group,
   options: Options,
-  runs: Runs<Options>,
+  runs: GroupRuns<Options>,
 ): Promise<ShardResult> {
   const { presumptions } = job.settings;
   if (order === undefined) return runs.afresh(job, options);
+  // The bug shows in both orders, and may have hidden on which of them the binding relies.
+  if (order === 'either') return runInEitherOrder(job, options, runs);
   if (presumptions?.valueOrder !== 'either') {
     const result = await runs.inOneOrder(job, options);
     const isOverruled = isRecorded && order !== presumedOrder(presumptions);
@@ -88,7 +92,7 @@ async function runGroup<Options extends RepeatedOptions>(
   }
 
   const result = await runs.inOneOrder(inOrder(job, order), options);
-  if (!hasShardFailed(result) || job.graph?.values.hasTwoOrders() === false) return result;
+  if (!hasShardFailed(result) || !mayHaveTwoOrders(job)) return result;
   // This run decides only whether to give advice. If the thread is lost in it, the failure stands.
   const laterOptions = { ...options, onInterim: undefined };
   const otherJob = inOrder(withSettings(job, untilFailure), opposite(order));
@@ -101,7 +105,7 @@ async function runGroup<Options extends RepeatedOptions>(
 export async function runInSavedOrders<Options extends RepeatedOptions>(
   job: ShardJob,
   options: Options,
-  runs: Runs<Options>,
+  runs: GroupRuns<Options>,
 ): Promise<ShardResult> {
   const groups = groupsOf(job);
   const [first = { job }] = groups;

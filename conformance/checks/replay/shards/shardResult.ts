@@ -97,6 +97,21 @@ export function joinRuns(first: ShardResult, second: ShardResult): ShardResult {
   };
 }
 
+export function failuresIn({ strategies, uncaught }: ShardResult): ReplayFailure[] {
+  return [...strategies.flatMap((each) => each.failures), ...uncaught];
+}
+
+export function mapFailures(
+  result: ShardResult,
+  change: (failure: ReplayFailure) => ReplayFailure,
+): ShardResult {
+  return {
+    ...result,
+    strategies: result.strategies.map((each) => ({ ...each, failures: each.failures.map(change) })),
+    uncaught: result.uncaught.map(change),
+  };
+}
+
 export function hasShardFailed({ strategies, uncaught }: ShardResult): boolean {
   return uncaught.length > 0 || strategies.some(hasFailed);
 }
@@ -159,9 +174,8 @@ export function sumShards(shards: readonly ShardResult[]): ReplayTotals {
   };
 }
 
-function failuresOf({ strategies, uncaught }: ShardResult, thread: number): ReplayFailure[] {
-  const failures = [...strategies.flatMap((each) => each.failures), ...uncaught];
-  return failures.map((failure) => ({ ...failure, thread }));
+function failuresOf(shard: ShardResult, thread: number): ReplayFailure[] {
+  return failuresIn(shard).map((failure) => ({ ...failure, thread }));
 }
 
 function sumCoverage(results: readonly StrategyResult[]): CoverageTotals {

@@ -8,8 +8,10 @@ import { z } from 'zod';
 import { hashParts } from '../../../base/cache/contentHash.ts';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
+import { withItfFacts } from '../../../tla/graph/traces/itf.ts';
 import type { ModelFacts } from '../../modelCheck/modelGraph.ts';
 import { isDisabledCall } from '../distinct/symptoms.ts';
+import { withScheduleFields } from '../schedules/savedSchedule.ts';
 
 const evidenceKey = 'bisimEvidence';
 const stateSchema = z.record(z.string(), z.string());
@@ -93,13 +95,12 @@ export function evidenceOf(
 const firstLine = (text: string): string => text.split('\n', 1)[0]!;
 
 /** Adds the evidence to the text of a saved schedule or ITF trace. */
-export function withEvidence(text: string, evidence: Evidence): string {
-  const file = JSON.parse(text) as { '#meta'?: object };
-  if (file['#meta'] === undefined)
-    return `${JSON.stringify({ ...file, [evidenceKey]: evidence }, undefined, 2)}\n`;
-  // The facts of a trace are strings, and have its first line to themselves.
-  const meta = { ...file['#meta'], [evidenceKey]: JSON.stringify(evidence) };
-  return `{"#meta":${JSON.stringify(meta)},${text.slice(text.indexOf('\n'))}`;
+export function withEvidence(
+  { trace, schedule }: ReplayFailure & { readonly trace: string },
+  evidence: Evidence,
+): string {
+  if (schedule !== undefined) return withScheduleFields(trace, { [evidenceKey]: evidence });
+  return withItfFacts(trace, { [evidenceKey]: JSON.stringify(evidence) });
 }
 
 /** Returns undefined if the file has no evidence, and throws if it is not JSON. */

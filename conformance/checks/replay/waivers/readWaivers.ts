@@ -17,7 +17,7 @@ import { parseSchedule, scheduleExtension } from '../schedules/savedSchedule.ts'
 import { unpackProbe } from '../shards/packedTraces.ts';
 import type { ShardJob } from '../shards/shard.ts';
 import { parseSavedFailure } from '../savedFailure.ts';
-import type { SetOrder } from '../valueOrder.ts';
+import type { SavedOrder } from '../valueOrder.ts';
 import { graphIdentity, parseEvidence, type Evidence } from './evidence.ts';
 
 export interface Waiver {
@@ -26,7 +26,7 @@ export interface Waiver {
   readonly reason: string;
   readonly evidence: Evidence;
   /** The order in which sets arrived when it was saved. */
-  readonly setOrder?: SetOrder | undefined;
+  readonly setOrder?: SavedOrder | undefined;
   /** Whether this replay has the cfg with which the failure was saved. A binding may have several. */
   readonly isOwnModel: boolean;
   /** The fingerprints of the only steps that it excuses, if it was saved from this very graph. */

@@ -22,5 +22,5 @@ export function waivableTrace(
     steps: hasAllSteps ? stepsAround(failure, lists)?.join(' ') : undefined,
     calls: failure.overlap === undefined ? calls?.join(' ') : undefined,
   });
-  return evidence === undefined ? failure.trace : withEvidence(failure.trace, evidence);
+  return evidence === undefined ? failure.trace : withEvidence(failure, evidence);
 }

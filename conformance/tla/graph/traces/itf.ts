@@ -61,6 +61,17 @@ export function writeItf(trace: Trace, options: TraceFacts = {}): string {
   ].join('\n');
 }
 
+/** The `#meta` of a text from `writeItf`. */
+export function factsOfItf(text: string): Record<string, string> {
+  return (JSON.parse(text) as { '#meta': Record<string, string> })['#meta'];
+}
+
+/** Adds or replaces facts in a text from `writeItf`, whose `#meta` has the first line to itself. */
+export function withItfFacts(text: string, facts: Readonly<Record<string, string>>): string {
+  const meta = { ...factsOfItf(text), ...facts };
+  return `{"#meta":${JSON.stringify(meta)},${text.slice(text.indexOf('\n'))}`;
+}
+
 /** Formats the JSON fragments that the ITF and NDJSON formats share. */
 interface StepsWriter {
   readonly modelValues: readonly string[];

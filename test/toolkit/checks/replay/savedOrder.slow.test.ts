@@ -142,7 +142,7 @@ const subjects = {
   'a bug by the order of an argument': stuckRoute((_, among) => [...among]),
 };
 
-async function saveFailure(
+async function saveFailures(
   tree: SourceTree,
   binding: AnyRunningBinding,
   strict: Strict,
@@ -150,7 +150,13 @@ async function saveFailure(
 ) {
   const settings = { checker: 'engine', save: tree.path('saved'), gaps: { strict } } as const;
   const { report } = await replayBinding(binding, { ...settings, ...options });
-  return report.failures[0]!.saved!;
+  const saved = report.failures.flatMap((failure) => failure.saved ?? []);
+  expect(saved).not.toEqual([]);
+  return saved;
+}
+
+async function saveFailure(...args: Parameters<typeof saveFailures>) {
+  return (await saveFailures(...args))[0]!;
 }
 
 async function repeat(binding: AnyRunningBinding, traces: string[]) {
@@ -290,15 +296,75 @@ describe('a trace in the former order', () => {
   });
 });
 
+/** Makes an action of Route throw wherever it is enabled. */
+function throwingIn(action: string, binding: AnyRunningBinding): AnyRunningBinding {
+  const mistyped = ({ target }: Route) => {
+    if ((target === 'none') === (action === 'Clear')) return false;
+    throw new Error('a typing error');
+  };
+  return { ...binding, actions: { ...binding.actions, [action]: mistyped } };
+}
+
+describe.each([
+  { order: 'west,east,central', isFormer: true },
+  { order: 'central,east,west', isFormer: false },
+])('a binding that clears its target only in the order $order', ({ order, isFormer }) => {
+  const reliant = (tree: SourceTree) =>
+    stuckRoute(({ regions, target }) => ([...regions].join() === order ? [] : [target]))(tree, 0);
+
+  it.each([
+    { action: 'West', options: {} },
+    { action: 'West', options: { continue: true } },
+    { action: 'Clear', options: {} },
+  ])(
+    'passes all that was saved for a bug in $action with $options, once that is fixed',
+    async ({ action, options }) => {
+      const tree = new SourceTree(files);
+      const broken = throwingIn(action, reliant(tree));
+      const traces = await saveFailures(tree, broken, false, options);
+      for (const trace of traces) expect((await repeat(broken, [trace])).verdict).toBe('violation');
+      const { verdict, gaps = [] } = await repeat(reliant(tree), traces);
+      expect(verdict).toBe('ok');
+      // A trace that ends with West never clears its target.
+      const needsFormerOrder = isFormer && action === 'Clear';
+      expect(gaps.some(({ id }) => id === 'order-of-sets')).toBe(needsFormerOrder);
+    },
+  );
+});
+
+describe('a bug that shows in both orders', () => {
+  it('is saved as a schedule that recurs under each version of strict', async () => {
+    const tree = new SourceTree(files);
+    const broken = racingDrain(tree, 1);
+    const traces = [await saveFailure(tree, broken, false)];
+    expect(JSON.parse(readFileSync(traces[0]!, 'utf8')).setOrder).toBe('either');
+    for (const strict of [false, '0.5', '0.6'] as const) {
+      const { report } = await replayBinding(broken, { traces, gaps: { strict } });
+      expect(report.verdict).toBe('violation');
+    }
+    expect((await repeat(racingDrain(tree, fixed), traces)).verdict).toBe('ok');
+  });
+
+  it('still fails if it fails in another way', async () => {
+    const tree = new SourceTree(files);
+    const traces = await saveFailures(tree, throwingIn('Clear', byConstant(tree, fixed)), false);
+    const swallowing = stuckRoute(({ target }) => [target])(tree, 0);
+    expect((await repeat(swallowing, traces)).verdict).toBe('violation');
+  });
+
+  it('can be waived without a gap for the order', async () => {
+    const tree = new SourceTree(files);
+    const broken = byConstant(tree, 1);
+    const waivers = { [await saveFailure(tree, broken, false)]: 'a known bug' };
+    const options = { checker: 'engine', gaps: { strict: false } } as const;
+    const { report } = await replayBinding({ ...broken, waivers }, options);
+    expect(report.verdict).toBe('ok');
+    expect(report.gaps).not.toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+  });
+});
+
 describe('a binding that clears "west" only in the former order', () => {
   const reliant = (tree: SourceTree) => byConstant(tree, 2);
-
-  function throwingIn(action: string, binding: AnyRunningBinding): AnyRunningBinding {
-    const mistyped = () => {
-      throw new Error('a typing error');
-    };
-    return { ...binding, actions: { ...binding.actions, [action]: mistyped } };
-  }
 
   /** Saves the path on which "west" is cleared. */
   function saveClearing(tree: SourceTree, strict: Strict): Promise<string> {
@@ -308,10 +374,19 @@ describe('a binding that clears "west" only in the former order', () => {
     return saveFailure(tree, throwingIn('Clear', reliant(tree)), strict, { traces });
   }
 
-  // The same trace cannot tell this from a bug whose exception is now swallowed.
-  it('fails a trace in sorted order in another way than it was saved, with advice', async () => {
+  it('passes a trace once the bug that hid its reliance is fixed, with a gap', async () => {
     const tree = new SourceTree(files);
-    const { verdict, warnings } = await repeat(reliant(tree), [await saveClearing(tree, false)]);
+    const traces = [await saveClearing(tree, false)];
+    expect((await repeat(throwingIn('Clear', reliant(tree)), traces)).verdict).toBe('violation');
+    const { verdict, gaps } = await repeat(reliant(tree), traces);
+    expect(verdict).toBe('ok');
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+  });
+
+  // The same trace cannot tell this from a bug whose exception is now swallowed.
+  it('fails that trace, with advice, if it was saved under strict: 0.6', async () => {
+    const tree = new SourceTree(files);
+    const { verdict, warnings } = await repeat(reliant(tree), [await saveClearing(tree, '0.6')]);
     expect(verdict).toBe('violation');
     expect(JSON.stringify(warnings)).toContain("set strict: '0.5'");
   });

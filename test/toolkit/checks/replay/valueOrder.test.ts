@@ -175,16 +175,22 @@ describe('running code without strict', () => {
     expect(failures[0]).toMatchObject({ kind: 'forbidden', action: 'Pick' });
   });
 
-  it.each([
-    { expected: 'b', advice: "set strict: '0.6'" },
-    { expected: 'a', advice: "set strict: '0.5'" },
-  ])('reports its bug if it relies on $expected coming first', async ({ expected, advice }) => {
-    const wrongOnLastPath = ({ desk, first }: Desk) =>
+  const wrongOnLastPath =
+    (expected: string) =>
+    ({ desk, first }: Desk) =>
       desk === 2 && first === expected ? 'b' : 'c';
-    const { failures, warnings } = await replayDesks(wrongOnLastPath);
-    expect(failures[0]?.args).toContainEqual({ name: 'desk', value: '1' });
-    expect(warnings).toEqual([expect.stringContaining(advice)]);
-  });
+
+  it.each([
+    { expected: 'b', warnings: [expect.stringContaining("set strict: '0.6'")] },
+    { expected: 'a', warnings: [] },
+  ])(
+    'reports only its bug if it relies on $expected coming first',
+    async ({ expected, warnings }) => {
+      const run = await replayDesks(wrongOnLastPath(expected));
+      expect(run.failures.map(({ args }) => args?.[0])).toEqual([{ name: 'desk', value: '1' }]);
+      expect(run.warnings).toEqual(warnings);
+    },
+  );
 
   it('is not warned if it fails at the same step in both orders', async () => {
     expect((await replayDesks(() => 'c')).warnings).toEqual([]);
