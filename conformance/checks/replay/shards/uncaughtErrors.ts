@@ -92,7 +92,24 @@ export class UncaughtErrors {
     });
   }
 
-  /** Failures, without a path, for the errors that `locate` has not reported. */
+  /** Hands over the errors of a run that has ended, so that they count for that run alone. */
+  async takeUnlocatedFailures(): Promise<ReplayFailure[]> {
+    await setImmediate();
+    const failures = this.unlocatedFailures();
+    for (const message of this.errors.keys()) this.reported.add(message);
+    return failures;
+  }
+
+  /** Forgets the errors that earlier runs have reported. They would hide those of the next one. */
+  async beginRun(signal: AbortSignal): Promise<void> {
+    if (this.reported.size === 0) return;
+    // The earlier run's timers may raise them once more.
+    await wait(lateErrorWaitMs, signal);
+    for (const message of this.reported) this.errors.delete(message);
+    this.reported.clear();
+  }
+
+  /** Failures, without a path, for the errors that have not been reported. */
   unlocatedFailures(): ReplayFailure[] {
     const remaining = [...this.errors].filter(([message]) => !this.reported.has(message));
     return remaining.map(([, error]) => ({ ...rejectionOf(error), differences: [] }));
