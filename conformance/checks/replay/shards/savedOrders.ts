@@ -2,7 +2,9 @@
  * Repeats each saved failure with sets in the order in which it was found, because the same steps may
  * miss its bug in another one. A version of `strict` still chooses between sorted and former.
  *
- * Invariant: failures that need different orders never share a run.
+ * Invariants:
+ * - Failures that need different orders never share a run.
+ * - The files that may pass in either order must all pass in the same one.
  */
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { hasNeverStarted } from '../bindingMistakes.ts';
@@ -12,6 +14,7 @@ import {
   inOrder,
   isPass,
   mayHaveTwoOrders,
+  runInCommonOrder,
   runInEitherOrder,
   untilFailure,
   withSettings,
@@ -110,9 +113,23 @@ export async function runInSavedOrders<Options extends RepeatedOptions>(
   const groups = groupsOf(job);
   const [first = { job }] = groups;
   if (groups.length <= 1) return runGroup(first, options, runs);
-  const results: ShardResult[] = [];
-  for (const [runNumber, group] of groups.entries())
-    results.push(await runGroup({ ...group, job: { ...group.job, runNumber } }, options, runs));
+  const runInTurn = async (some: readonly Group[]): Promise<ShardResult[]> => {
+    const results: ShardResult[] = [];
+    for (const group of some) results.push(await runGroup(group, options, runs));
+    return results;
+  };
+  const numbered = groups.map((group, runNumber) => ({
+    ...group,
+    job: { ...group.job, runNumber },
+  }));
+  const open = numbered.filter(({ order }) => order === undefined || order === 'either');
+  const results = [
+    ...(await runInTurn(numbered.filter((group) => !open.includes(group)))),
+    ...(await runInCommonOrder(
+      open.map((group) => group.job),
+      (jobs) => runInTurn(open.map((group, i) => ({ ...group, job: jobs[i]! }))),
+    )),
+  ];
   const joined = results.reduce(joinRuns);
   // Alone, a run reports that as an error of the binding.
   if (hasNeverStarted(joined.strategies)) await runGroup(first, options, runs);
