@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { groupByCause } from '../../../results/replay/causes.ts';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
+import { withoutValues } from '../distinct/symptoms.ts';
 import { isSameFailure, type RunCase } from '../failingCase.ts';
 import { savedForEitherOrder } from '../savedFailure.ts';
 import { failuresIn, mapFailures, type ShardResult } from './shardResult.ts';
@@ -16,6 +17,12 @@ function shownFailuresIn(result: ShardResult): ReplayFailure[] {
   return failures.filter((each) => each.trace !== undefined || representatives.includes(each));
 }
 
+/** A case that runs alone gets no hints, and an error's message may have the time or an id of its run. */
+function withoutIncidentals({ hints: _, error, ...failure }: ReplayFailure): ReplayFailure {
+  if (error === undefined) return failure;
+  return { ...failure, error: { ...error, message: withoutValues(error.message, new Set()) } };
+}
+
 /** Whether `other` fails alike in the same steps, and has a file if `failure` has one. */
 function isTwinOf(failure: ReplayFailure, other: ReplayFailure): boolean {
   const scheduleOf = ({ schedule }: ReplayFailure): unknown[] => [
@@ -23,8 +30,7 @@ function isTwinOf(failure: ReplayFailure, other: ReplayFailure): boolean {
     schedule?.decisions,
   ];
   return (
-    // A case that runs alone gets no hints.
-    isSameFailure({ ...failure, hints: [] }, { ...other, hints: [] }) &&
+    isSameFailure(withoutIncidentals(failure), withoutIncidentals(other)) &&
     isDeepStrictEqual(scheduleOf(failure), scheduleOf(other)) &&
     (failure.trace === undefined || other.trace !== undefined)
   );

@@ -7,19 +7,20 @@
  *   that depends on chance, or on what ran before, therefore is not blamed on the order.
  * - If code fails in both orders, it is reported with failures that the former order has. Any other
  *   may be due to the sorting alone, and its saved file would then still fail after the repair.
+ *   If the run in the former order does not finish, the result says so.
  */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { BindingError } from '../../../project/binding/binding.ts';
 import type { RunCase } from '../failingCase.ts';
 import { isClean } from '../strategyResult.ts';
 import type { SetOrder } from '../valueOrder.ts';
-import { withCommonFailures } from './commonFailures.ts';
 import type { ReplaySettings, ShardJob } from './shard.ts';
 import { hasShardFailed, type ShardResult } from './shardResult.ts';
 
 /** The options of a shard that a repetition must reset or omit. */
 export interface RepeatedOptions {
   readonly signal: AbortSignal;
+  readonly onInterim?: ((result: ShardResult) => void) | undefined;
   readonly part?: { readonly offered?: Uint8Array | undefined } | undefined;
 }
 
@@ -31,6 +32,9 @@ const orderGap = (): Gap =>
 
 const formerFailureWarning =
   "sets arrived in their order of 0.5.0, because the code also fails if they are sorted, though not alike: if the binding relies on their being sorted, set strict: '0.6' in the config";
+
+const uncomparedWarning =
+  "sets arrived sorted, and no run in their order of 0.5.0 has finished: if the binding relies on that order, set strict: '0.5' in the config";
 
 export const untilFailure = { firstFailureOnly: true, continues: false, maxFailures: 1 };
 
@@ -85,10 +89,16 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
 ): Promise<ShardResult> {
   if (job.settings.presumptions?.valueOrder !== 'either') return run(job, options);
   const offeredBefore = options.part?.offered?.slice() ?? [];
-  const firstRun = run(job, options);
+  let hasTwoOrders: boolean | undefined;
+  // The table has the model's constants only once a run has begun.
+  const needsSecondRun = (): boolean => (hasTwoOrders ??= mayHaveTwoOrders(job));
+  const uncompared = (result: ShardResult): ShardResult =>
+    needsSecondRun() ? withWarning(result, uncomparedWarning) : result;
+  const onInterim = (interim: ShardResult): void => options.onInterim?.(uncompared(interim));
+  const firstRun = run(job, { ...options, onInterim });
   const sorted = await firstRun.catch(ignoreFailedStart);
   if (sorted !== undefined && !hasShardFailed(sorted)) return firstRun;
-  if (!mayHaveTwoOrders(job)) return firstRun;
+  if (!needsSecondRun()) return firstRun;
 
   const repeat = (repeatedJob: ShardJob): Promise<ShardResult> => {
     options.part?.offered?.set(offeredBefore);
@@ -96,23 +106,26 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
     return run(repeatedJob, { ...options, onInterim: undefined });
   };
   const former = await repeat(inFormerOrder(job)).catch(ignoreFailedStart);
-  if (former === undefined || options.signal.aborted) return firstRun;
+  if (former === undefined) return firstRun;
+  if (options.signal.aborted) return firstRun.then(uncompared);
   if (hasShardFailed(former)) {
     // Nobody reads the failure of a mutant.
     if (job.settings.firstFailureOnly === true) return firstRun;
+    const { withCommonFailures } = await import('./commonFailures.ts');
     const common =
       sorted && (await withCommonFailures(sorted, former, casesOf(inFormerOrder(job), options)));
     return common ?? { ...withWarning(former, formerFailureWarning), orderOfFailure: 'former' };
   }
+  if (!isPass(former, options)) return firstRun.then(uncompared);
   const shortJob = withSettings(job, untilFailure);
   const isDueToOrder =
-    isPass(former, options) &&
     hasShardFailed(await repeat(shortJob)) &&
     isPass(await repeat(inFormerOrder(shortJob)), options);
-  return isDueToOrder ? withOrderGap(former) : firstRun;
+  if (isDueToOrder) return withOrderGap(former);
+  return options.signal.aborted ? firstRun.then(uncompared) : firstRun;
 }
 
-/** Code that passes each shard in one order or the other may still fail in both. */
+/** Code that passes each job in one order or the other may still fail in both. */
 export async function runInCommonOrder(
   jobs: readonly ShardJob[],
   runAll: (jobs: readonly ShardJob[]) => Promise<ShardResult[]>,

@@ -233,12 +233,21 @@ describe.each([
   });
 });
 
+/** What a saved trace says about its failure. */
+const savedInfo = (path: string) =>
+  JSON.parse(JSON.parse(readFileSync(path, 'utf8'))['#meta'].bisim);
+
 /** Returns a copy of a saved trace, with these changes to what it says about its failure. */
-function editedCopy(tree: SourceTree, path: string, changes: object): string {
+function editedCopy(
+  tree: SourceTree,
+  path: string,
+  changes: object,
+  name = 'edited.itf.json',
+): string {
   const itf = JSON.parse(readFileSync(path, 'utf8'));
-  itf['#meta'].bisim = JSON.stringify({ ...JSON.parse(itf['#meta'].bisim), ...changes });
-  tree.write({ 'edited.itf.json': itf });
-  return tree.path('edited.itf.json');
+  itf['#meta'].bisim = JSON.stringify({ ...savedInfo(path), ...changes });
+  tree.write({ [name]: itf });
+  return tree.path(name);
 }
 
 describe('a trace in the former order', () => {
@@ -253,9 +262,7 @@ describe('a trace in the former order', () => {
     const tree = new SourceTree(files);
     const broken = byConstant(tree, 0);
     const saved = await saveFailure(tree, broken, '0.5');
-    const { constants } = JSON.parse(
-      JSON.parse(readFileSync(saved, 'utf8'))['#meta'].bisim,
-    ).members;
+    const { constants } = savedInfo(saved).members;
     const members = { constants: constants.toReversed(), steps: [] };
     const passing = editedCopy(tree, saved, { members });
     expect((await repeat(broken, [passing])).verdict).toBe('ok');
@@ -297,12 +304,23 @@ describe('a trace in the former order', () => {
 });
 
 /** Makes an action of Route throw wherever it is enabled. */
-function throwingIn(action: string, binding: AnyRunningBinding): AnyRunningBinding {
+function throwingIn(
+  action: string,
+  binding: AnyRunningBinding,
+  message = () => 'a typing error',
+): AnyRunningBinding {
   const mistyped = ({ target }: Route) => {
     if ((target === 'none') === (action === 'Clear')) return false;
-    throw new Error('a typing error');
+    throw new Error(message());
   };
   return { ...binding, actions: { ...binding.actions, [action]: mistyped } };
+}
+
+/** Saves a failure on the path on which this region is the target, and is then cleared. */
+function saveClearing(tree: SourceTree, broken: AnyRunningBinding, strict: Strict, region: string) {
+  const steps = [{ target: 'none' }, { target: region }, { target: 'none' }];
+  tree.write({ [`${region}.itf.json`]: { vars: ['target'], states: steps } });
+  return saveFailure(tree, broken, strict, { traces: [tree.path(`${region}.itf.json`)] });
 }
 
 describe.each([
@@ -352,6 +370,33 @@ describe('a bug that shows in both orders', () => {
     expect((await repeat(swallowing, traces)).verdict).toBe('violation');
   });
 
+  it('fails if its files pass only in different orders', async () => {
+    const tree = new SourceTree(files);
+    const broken = throwingIn('Clear', byConstant(tree, fixed));
+    const traces = [];
+    for (const region of ['west', 'central']) {
+      const saved = await saveClearing(tree, broken, false, region);
+      // The files of one graph have the same constants, but the steps of each have other members.
+      const members = { constants: ['"west"', '"east"', '"central"'], steps: [`"${region}"`] };
+      traces.push(editedCopy(tree, saved, { members }, `saved-${region}.itf.json`));
+    }
+    const missingLast = byConstant(tree, 2);
+    for (const trace of traces) expect((await repeat(missingLast, [trace])).verdict).toBe('ok');
+    expect((await repeat(missingLast, traces)).verdict).toBe('violation');
+  });
+
+  it('is recognized although its message has an id of its own in each run', async () => {
+    const tree = new SourceTree(files);
+    let requests = 0;
+    const broken = throwingIn(
+      'West',
+      byConstant(tree, fixed),
+      () => `request ${requests++} failed`,
+    );
+    const saved = await saveFailure(tree, broken, false);
+    expect(savedInfo(saved).setOrder).toBe('either');
+  });
+
   it('can be waived without a gap for the order', async () => {
     const tree = new SourceTree(files);
     const broken = byConstant(tree, 1);
@@ -366,17 +411,12 @@ describe('a bug that shows in both orders', () => {
 describe('a binding that clears "west" only in the former order', () => {
   const reliant = (tree: SourceTree) => byConstant(tree, 2);
 
-  /** Saves the path on which "west" is cleared. */
-  function saveClearing(tree: SourceTree, strict: Strict): Promise<string> {
-    const steps = [{ target: 'none' }, { target: 'west' }, { target: 'none' }];
-    tree.write({ 'west.itf.json': { vars: ['target'], states: steps } });
-    const traces = [tree.path('west.itf.json')];
-    return saveFailure(tree, throwingIn('Clear', reliant(tree)), strict, { traces });
-  }
+  const saveHidden = (tree: SourceTree, strict: Strict) =>
+    saveClearing(tree, throwingIn('Clear', reliant(tree)), strict, 'west');
 
   it('passes a trace once the bug that hid its reliance is fixed, with a gap', async () => {
     const tree = new SourceTree(files);
-    const traces = [await saveClearing(tree, false)];
+    const traces = [await saveHidden(tree, false)];
     expect((await repeat(throwingIn('Clear', reliant(tree)), traces)).verdict).toBe('violation');
     const { verdict, gaps } = await repeat(reliant(tree), traces);
     expect(verdict).toBe('ok');
@@ -386,14 +426,14 @@ describe('a binding that clears "west" only in the former order', () => {
   // The same trace cannot tell this from a bug whose exception is now swallowed.
   it('fails that trace, with advice, if it was saved under strict: 0.6', async () => {
     const tree = new SourceTree(files);
-    const { verdict, warnings } = await repeat(reliant(tree), [await saveClearing(tree, '0.6')]);
+    const { verdict, warnings } = await repeat(reliant(tree), [await saveHidden(tree, '0.6')]);
     expect(verdict).toBe('violation');
     expect(JSON.stringify(warnings)).toContain("set strict: '0.5'");
   });
 
   it('passes traces of both orders together, if it passes each', async () => {
     const tree = new SourceTree(files);
-    const former = await saveClearing(tree, '0.5');
+    const former = await saveHidden(tree, '0.5');
     const sorted = await saveFailure(tree, throwingIn('East', byConstant(tree, fixed)), '0.6');
     const { verdict, gaps } = await repeat(reliant(tree), [former, sorted]);
     expect(verdict).toBe('ok');
