@@ -21,7 +21,7 @@ export interface Cause<F extends GroupableFailure> {
 }
 
 /** An exception's message identifies its cause. Otherwise each action counts as one cause. */
-function causeOf({ kind, error, action }: GroupableFailure): string {
+export function causeOf({ kind, error, action }: GroupableFailure): string {
   if (kind === 'threw') return `threw ${error?.during ?? ''} ${error?.message ?? ''}`;
   const isStep = kind === 'missing' || kind === 'forbidden';
   return `${isStep ? 'step' : kind} ${action ?? ''}`;

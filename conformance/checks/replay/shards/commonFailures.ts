@@ -1,9 +1,9 @@
 /**
- * Finds out whether the failures of a run with sorted sets also occur in the former order. Only then is
- * it certain that they are bugs, on whichever of the two orders the binding relies.
+ * Finds out whether the failures of a run with sorted sets occur in another run. If they do in the former
+ * order, they are bugs, on whichever of the two orders the binding relies.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { groupByCause } from '../../../results/replay/causes.ts';
+import { causeOf, groupByCause } from '../../../results/replay/causes.ts';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import { withoutValues } from '../distinct/symptoms.ts';
 import { isSameFailure, type RunCase } from '../failingCase.ts';
@@ -21,6 +21,14 @@ function shownFailuresIn(result: ShardResult): ReplayFailure[] {
 function withoutIncidentals({ hints: _, error, ...failure }: ReplayFailure): ReplayFailure {
   if (error === undefined) return failure;
   return { ...failure, error: { ...error, message: withoutValues(error.message, new Set()) } };
+}
+
+/** Whether `repeated` has a failure of each cause that `original` has. */
+export function hasAllCauses(repeated: ShardResult, original: ShardResult): boolean {
+  const causesIn = (result: ShardResult): string[] =>
+    failuresIn(result).map((failure) => causeOf(withoutIncidentals(failure)));
+  const repeatedCauses = new Set(causesIn(repeated));
+  return causesIn(original).every((cause) => repeatedCauses.has(cause));
 }
 
 /** Whether `other` fails alike in the same steps, and has a file if `failure` has one. */

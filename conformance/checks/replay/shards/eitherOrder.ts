@@ -3,8 +3,8 @@
  * If such a binding fails only because they are, it gets the result of the former order, with a gap.
  *
  * Invariants:
- * - A failure is set aside only if it recurs after a run in the former order has passed. A failure
- *   that depends on chance, or on what ran before, therefore is not blamed on the order.
+ * - Failures are set aside only if each of their causes recurs after a run in the former order has
+ *   passed. One that depends on chance, or on what ran before, therefore is not blamed on the order.
  * - If code fails in both orders, it is reported with failures that the former order has. Any other
  *   may be due to the sorting alone, and its saved file would then still fail after the repair.
  *   If the run in the former order does not finish, the result says so.
@@ -34,7 +34,7 @@ const formerFailureWarning =
   "sets arrived in their order of 0.5.0, because the code also fails if they are sorted, though not alike: if the binding relies on their being sorted, set strict: '0.6' in the config";
 
 const uncomparedWarning =
-  "sets arrived sorted, and no run in their order of 0.5.0 has finished: if the binding relies on that order, set strict: '0.5' in the config";
+  "sets arrived sorted, and the comparison with their order of 0.5.0 did not finish: if the binding relies on that order, set strict: '0.5' in the config";
 
 export const untilFailure = { firstFailureOnly: true, continues: false, maxFailures: 1 };
 
@@ -77,6 +77,8 @@ export interface Runs<Options> {
   readonly inOneOrder: Run<Options>;
   /** Runs single cases of the job's graph, if it has one, and gives each failure its file. */
   readonly casesOf: (job: ShardJob, options: Options) => RunCase | undefined;
+  /** Adds the errors that a run raises after its end. Call it before the next run, which they would fail. */
+  readonly settle: (result: ShardResult) => Promise<ShardResult>;
 }
 
 export const isPass = (result: ShardResult, { signal }: RepeatedOptions): boolean =>
@@ -85,7 +87,7 @@ export const isPass = (result: ShardResult, { signal }: RepeatedOptions): boolea
 export async function runInEitherOrder<Options extends RepeatedOptions>(
   job: ShardJob,
   options: Options,
-  { inOneOrder: run, casesOf }: Runs<Options>,
+  { inOneOrder: run, casesOf, settle }: Runs<Options>,
 ): Promise<ShardResult> {
   if (job.settings.presumptions?.valueOrder !== 'either') return run(job, options);
   const offeredBefore = options.part?.offered?.slice() ?? [];
@@ -95,15 +97,17 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   const uncompared = (result: ShardResult): ShardResult =>
     needsSecondRun() ? withWarning(result, uncomparedWarning) : result;
   const onInterim = (interim: ShardResult): void => options.onInterim?.(uncompared(interim));
-  const firstRun = run(job, { ...options, onInterim });
+  const unsettledRun = run(job, { ...options, onInterim });
+  const first = await unsettledRun.catch(ignoreFailedStart);
+  if ((first !== undefined && !hasShardFailed(first)) || !needsSecondRun()) return unsettledRun;
+  const firstRun = unsettledRun.then(settle);
   const sorted = await firstRun.catch(ignoreFailedStart);
-  if (sorted !== undefined && !hasShardFailed(sorted)) return firstRun;
-  if (!needsSecondRun()) return firstRun;
 
+  const { hasAllCauses, withCommonFailures } = await import('./commonFailures.ts');
   const repeat = (repeatedJob: ShardJob): Promise<ShardResult> => {
     options.part?.offered?.set(offeredBefore);
     // If the thread is lost meanwhile, the first failure stands.
-    return run(repeatedJob, { ...options, onInterim: undefined });
+    return run(repeatedJob, { ...options, onInterim: undefined }).then(settle);
   };
   const former = await repeat(inFormerOrder(job)).catch(ignoreFailedStart);
   if (former === undefined) return firstRun;
@@ -111,17 +115,20 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   if (hasShardFailed(former)) {
     // Nobody reads the failure of a mutant.
     if (job.settings.firstFailureOnly === true) return firstRun;
-    const { withCommonFailures } = await import('./commonFailures.ts');
     const common =
       sorted && (await withCommonFailures(sorted, former, casesOf(inFormerOrder(job), options)));
     return common ?? { ...withWarning(former, formerFailureWarning), orderOfFailure: 'former' };
   }
   if (!isPass(former, options)) return firstRun.then(uncompared);
   const shortJob = withSettings(job, untilFailure);
-  const isDueToOrder =
-    hasShardFailed(await repeat(shortJob)) &&
-    isPass(await repeat(inFormerOrder(shortJob)), options);
-  if (isDueToOrder) return withOrderGap(former);
+  const recursIn = async (repeatedJob: ShardJob): Promise<boolean> => {
+    const again = await repeat(repeatedJob);
+    return hasShardFailed(again) && (sorted === undefined || hasAllCauses(again, sorted));
+  };
+  // The short run ends at its first failure, so it cannot show several causes.
+  const hasRecurred = (await recursIn(shortJob)) || (sorted !== undefined && (await recursIn(job)));
+  if (hasRecurred && isPass(await repeat(inFormerOrder(shortJob)), options))
+    return withOrderGap(former);
   return options.signal.aborted ? firstRun.then(uncompared) : firstRun;
 }
 

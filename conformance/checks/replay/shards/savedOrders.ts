@@ -96,11 +96,11 @@ async function runGroup<Options extends RepeatedOptions>(
 
   const result = await runs.inOneOrder(inOrder(job, order), options);
   if (!hasShardFailed(result) || !mayHaveTwoOrders(job)) return result;
+  const failed = { ...(await runs.settle(result)), orderOfFailure: order };
   // This run decides only whether to give advice. If the thread is lost in it, the failure stands.
   const laterOptions = { ...options, onInterim: undefined };
   const otherJob = inOrder(withSettings(job, untilFailure), opposite(order));
-  const other = await runs.inOneOrder(otherJob, laterOptions).catch(ignoreFailedStart);
-  const failed = { ...result, orderOfFailure: order };
+  const other = await runs.inOneOrder(otherJob, laterOptions).then(runs.settle, ignoreFailedStart);
   const isDueToOrder = other !== undefined && isPass(other, options);
   return isDueToOrder ? withWarning(failed, dueToOrderWarnings[order]) : failed;
 }
@@ -115,7 +115,7 @@ export async function runInSavedOrders<Options extends RepeatedOptions>(
   if (groups.length <= 1) return runGroup(first, options, runs);
   const runInTurn = async (some: readonly Group[]): Promise<ShardResult[]> => {
     const results: ShardResult[] = [];
-    for (const group of some) results.push(await runGroup(group, options, runs));
+    for (const group of some) results.push(await runGroup(group, options, runs).then(runs.settle));
     return results;
   };
   const numbered = groups.map((group, runNumber) => ({

@@ -16,6 +16,7 @@ import { Session } from '../running/session.ts';
 const uncaughtErrorsMax = 3;
 /** How long to wait for an error that a timer raises after its path has ended. */
 const lateErrorWaitMs = 2_000;
+const timerPollMs = 10;
 
 interface LocatedError {
   /** Call this only after the path has ended, so that it includes the step that was in progress. */
@@ -100,13 +101,18 @@ export class UncaughtErrors {
     return failures;
   }
 
-  /** Forgets the errors that earlier runs have reported. They would hide those of the next one. */
-  async beginRun(signal: AbortSignal): Promise<void> {
-    if (this.reported.size === 0) return;
-    // The earlier run's timers may raise them once more.
-    await wait(lateErrorWaitMs, signal);
-    for (const message of this.reported) this.errors.delete(message);
+  /**
+   * Prepares for another run. Returns what the timers of the last one still raise, and then forgets all
+   * errors, because they would hide those of the next.
+   */
+  async settle(signal: AbortSignal): Promise<ReplayFailure[]> {
+    const deadline = performance.now() + lateErrorWaitMs;
+    while (hasPendingTimer() && performance.now() < deadline && !signal.aborted)
+      await wait(timerPollMs, signal);
+    const failures = await this.takeUnlocatedFailures();
+    this.errors.clear();
     this.reported.clear();
+    return failures;
   }
 
   /** Failures, without a path, for the errors that have not been reported. */
@@ -131,6 +137,8 @@ export class UncaughtErrors {
     };
   }
 }
+
+const hasPendingTimer = (): boolean => process.getActiveResourcesInfo().includes('Timeout');
 
 function wait(ms: number, signal: AbortSignal): Promise<void> {
   return setTimeout(ms, undefined, { signal }).catch(() => undefined);

@@ -1,8 +1,10 @@
 /** Without `strict`, what only a worker thread can observe must count for the order of sets that caused it. */
 import { describe, expect, it } from 'vitest';
+import { mutateBinding } from '../../../../conformance/ui/library/mutateBinding.ts';
 import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import { SourceTree } from '../../base/userCode/sourceTree.ts';
 import { blockForever } from '../../blockForever.ts';
+import { hasJava } from '../../tlcPresent.ts';
 
 const model = {
   'package.json': { type: 'module' },
@@ -29,6 +31,8 @@ const bindings = {
     actions: { Route(state, { r }) { const { first } = state; ${statement}; state.target = r; } },`,
 };
 
+const throwIfSorted = "if (first !== 'west') throw new Error('no way')";
+
 async function replayWith(fields: string, timeoutMs = 60_000) {
   const tree = new SourceTree({
     ...model,
@@ -49,6 +53,17 @@ describe.each(Object.entries(bindings))('%s code with an unhandled rejection', (
     expect((await replayWith(bindingWith(statement))).verdict).toBe('violation');
   });
 
+  it('fails if it occurs only once, beside a failure that sorted sets cause', async () => {
+    const statement = `globalThis.warmUp ??= Promise.reject(new Error('cold')); ${throwIfSorted}`;
+    expect((await replayWith(bindingWith(statement))).verdict).toBe('violation');
+  });
+
+  it('passes if a timer of the sorted run raises it after that run has failed', async () => {
+    const late = "setTimeout(() => Promise.reject(new Error('late')), 100)";
+    const statement = `if (first !== 'west') ${late}; ${throwIfSorted}`;
+    expect((await replayWith(bindingWith(statement))).verdict).toBe('ok');
+  });
+
   it('passes with a gap if only sorted sets cause it', async () => {
     const statement = "if (first !== 'west') Promise.reject(new Error('no way'))";
     const { verdict, gaps } = await replayWith(bindingWith(statement));
@@ -57,9 +72,38 @@ describe.each(Object.entries(bindings))('%s code with an unhandled rejection', (
   });
 });
 
+it.skipIf(!hasJava)(
+  'judges mutants in the order that the unchanged code needs, and says so',
+  async () => {
+    const tree = new SourceTree({
+      ...model,
+      'route.js': `export function route({ first }, { r }) {
+      if (first !== 'west') Promise.reject(new Error('no way'));
+      return { first, target: r };
+    }`,
+      'binding.js': `import { route } from './route.js';
+      export default {
+        name: 'route',
+        spec: 'Route.tla',
+        model: 'Route.cfg',
+        init: ({ Regions }) => ({ first: [...Regions][0], target: 'west' }),
+        view: ({ target }) => ({ target }),
+        actions: { Route: route },
+      };`,
+    });
+    const { killed, gaps } = await mutateBinding(tree.path('binding.js'), {
+      code: true,
+      spec: false,
+    });
+    expect(killed).toBeGreaterThan(0);
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+    expect(gaps).not.toContainEqual(expect.objectContaining({ id: 'unfinished' }));
+  },
+);
+
 it('says so if the run in the former order does not finish', async () => {
-  const statement = `if (first !== 'west') throw new Error('no way'); ${blockForever}`;
+  const statement = `${throwIfSorted}; ${blockForever}`;
   const { verdict, warnings } = await replayWith(bindings.running(statement), 10_000);
   expect(verdict).toBe('violation');
-  expect(JSON.stringify(warnings)).toContain('no run in their order of 0.5.0 has finished');
+  expect(JSON.stringify(warnings)).toContain('their order of 0.5.0 did not finish');
 });

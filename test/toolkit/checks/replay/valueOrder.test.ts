@@ -161,6 +161,15 @@ describe('running code without strict', () => {
 
   const needsBothOrders = ({ desk, first }: Desk) => ((desk === 1) === (first === 'a') ? 'b' : 'c');
 
+  it('does not blame the order for one failure because another recurs', async () => {
+    let calls = 0;
+    const coldAtFirst = ({ first }: Desk) => {
+      if ((calls += 1) === 1) throw new Error('not warmed up');
+      return first;
+    };
+    expect((await replayDesks(coldAtFirst)).verdict).toBe('violation');
+  });
+
   it('fails if its shards pass in different orders', async () => {
     expect((await replayDesks(needsBothOrders, { parallel: 2 })).verdict).toBe('violation');
   });
