@@ -23,12 +23,19 @@ function withoutIncidentals({ hints: _, error, ...failure }: ReplayFailure): Rep
   return { ...failure, error: { ...error, message: withoutValues(error.message, new Set()) } };
 }
 
+/** Not every id in a message can be recognized as one, so the stack identifies an exception too. */
+function haveSameCause(first: ReplayFailure, second: ReplayFailure): boolean {
+  if (causeOf(withoutIncidentals(first)) === causeOf(withoutIncidentals(second))) return true;
+  const stackOf = ({ error }: ReplayFailure): string[] =>
+    error?.frames?.map(({ file, line }) => `${file}:${line}`) ?? [];
+  return stackOf(first).length > 0 && isDeepStrictEqual(stackOf(first), stackOf(second));
+}
+
 /** Whether `repeated` has a failure of each cause that `original` has. */
 export function hasAllCauses(repeated: ShardResult, original: ShardResult): boolean {
-  const causesIn = (result: ShardResult): string[] =>
-    failuresIn(result).map((failure) => causeOf(withoutIncidentals(failure)));
-  const repeatedCauses = new Set(causesIn(repeated));
-  return causesIn(original).every((cause) => repeatedCauses.has(cause));
+  return failuresIn(original).every((failure) =>
+    failuresIn(repeated).some((other) => haveSameCause(failure, other)),
+  );
 }
 
 /** Whether `other` fails alike in the same steps, and has a file if `failure` has one. */

@@ -36,6 +36,9 @@ const formerFailureWarning =
 const uncomparedWarning =
   "sets arrived sorted, and the comparison with their order of 0.5.0 did not finish: if the binding relies on that order, set strict: '0.5' in the config";
 
+const otherCausesWarning =
+  "the code passed with sets in their order of 0.5.0, but not every failure with sorted sets recurred: if the binding relies on that order, set strict: '0.5' in the config";
+
 export const untilFailure = { firstFailureOnly: true, continues: false, maxFailures: 1 };
 
 export const withSettings = (job: ShardJob, changes: Partial<ReplaySettings>): ShardJob => ({
@@ -121,15 +124,16 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   }
   if (!isPass(former, options)) return firstRun.then(uncompared);
   const shortJob = withSettings(job, untilFailure);
-  const recursIn = async (repeatedJob: ShardJob): Promise<boolean> => {
-    const again = await repeat(repeatedJob);
-    return hasShardFailed(again) && (sorted === undefined || hasAllCauses(again, sorted));
-  };
+  const recursIn = (again: ShardResult): boolean =>
+    hasShardFailed(again) && (sorted === undefined || hasAllCauses(again, sorted));
+  let again = await repeat(shortJob);
   // The short run ends at its first failure, so it cannot show several causes.
-  const hasRecurred = (await recursIn(shortJob)) || (sorted !== undefined && (await recursIn(job)));
-  if (hasRecurred && isPass(await repeat(inFormerOrder(shortJob)), options))
+  if (!recursIn(again) && sorted !== undefined) again = await repeat(job);
+  if (recursIn(again) && isPass(await repeat(inFormerOrder(shortJob)), options))
     return withOrderGap(former);
-  return options.signal.aborted ? firstRun.then(uncompared) : firstRun;
+  if (options.signal.aborted) return firstRun.then(uncompared);
+  const hasOtherCauses = hasShardFailed(again) && !recursIn(again);
+  return hasOtherCauses ? withWarning(await firstRun, otherCausesWarning) : firstRun;
 }
 
 /** Code that passes each job in one order or the other may still fail in both. */

@@ -167,7 +167,18 @@ describe('running code without strict', () => {
       if ((calls += 1) === 1) throw new Error('not warmed up');
       return first;
     };
-    expect((await replayDesks(coldAtFirst)).verdict).toBe('violation');
+    const { verdict, warnings } = await replayDesks(coldAtFirst);
+    expect(verdict).toBe('violation');
+    expect(warnings).toEqual([expect.stringContaining("set strict: '0.5'")]);
+  });
+
+  it('keeps its pass if it throws with another message each time that sets are sorted', async () => {
+    let id = '';
+    const withRequestId = ({ first }: Desk) => {
+      if (first !== 'b') throw new Error(`request ${(id += 'x')} failed`);
+      return first;
+    };
+    expect((await replayDesks(withRequestId)).verdict).toBe('ok');
   });
 
   it('fails if its shards pass in different orders', async () => {
