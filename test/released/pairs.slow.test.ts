@@ -14,6 +14,7 @@ import { repository } from './unpack.ts';
 const inGate = new Set([
   '0.4.0/auction',
   '0.4.0/coupons',
+  '0.5.0/cold-start',
   '0.5.0/likes',
   '0.5.0/lockers',
   '0.5.0/parking',

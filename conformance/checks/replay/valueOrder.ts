@@ -8,9 +8,9 @@ export type SavedOrder = Presumptions['valueOrder'];
 
 export type SetOrder = Exclude<SavedOrder, 'either'>;
 
-/** A project that presumes neither order is first checked with sorted sets. */
+/** A project that presumes neither order is first checked in the former one. */
 export const presumedOrder = (presumptions?: Presumptions): SetOrder =>
-  presumptions?.valueOrder === 'former' ? 'former' : 'sorted';
+  presumptions === undefined || presumptions.valueOrder === 'sorted' ? 'sorted' : 'former';
 
 /** The order in which a saved failure was found. Up to 0.5.0, there was only one, and no record of it. */
 export const savedOrderOf = ({

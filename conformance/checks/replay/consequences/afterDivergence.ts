@@ -8,7 +8,7 @@ import { groupByCause } from '../../../results/replay/causes.ts';
 import type { Consequences } from '../../../results/replay/consequences.ts';
 import type { FailureKind, ReplayFailure } from '../../../results/replay/failure.ts';
 import type { CodeBinding } from '../driver.ts';
-import { inFormerOrder } from '../shards/eitherOrder.ts';
+import { inOrder } from '../shards/eitherOrder.ts';
 import type { ShardJob } from '../shards/shard.ts';
 import type { ShardResult } from '../shards/shardResult.ts';
 import { failureCountsOf } from '../strategyResult.ts';
@@ -41,7 +41,7 @@ export async function withConsequences(
   onInterim?.({ ...result, consequences: abandoned('the code blocked or ended its thread') });
   try {
     const { searchConsequences } = await import('./searchConsequences.ts');
-    const failedJob = result.orderOfFailure === 'former' ? inFormerOrder(job) : job;
+    const failedJob = result.orderOfFailure === 'sorted' ? inOrder(job, 'sorted') : job;
     return { ...result, consequences: await searchConsequences(failedJob, binding, controls) };
   } catch (error) {
     return { ...result, consequences: abandoned(errorOf(error).message) };

@@ -1,9 +1,9 @@
 /**
- * Finds out whether the failures of a run with sorted sets occur in another run. If they do in the former
- * order, they are bugs, on whichever of the two orders the binding relies.
+ * Compares the failures of several runs. Those that occur in both orders of sets are bugs, on whichever
+ * of the two the binding relies.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { causeOf, groupByCause } from '../../../results/replay/causes.ts';
+import { groupByCause } from '../../../results/replay/causes.ts';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import { withoutValues } from '../distinct/symptoms.ts';
 import { isSameFailure, type RunCase } from '../failingCase.ts';
@@ -17,37 +17,61 @@ function shownFailuresIn(result: ShardResult): ReplayFailure[] {
   return failures.filter((each) => each.trace !== undefined || representatives.includes(each));
 }
 
-/** A case that runs alone gets no hints, and an error's message may have the time or an id of its run. */
-function withoutIncidentals({ hints: _, error, ...failure }: ReplayFailure): ReplayFailure {
+/** An error's message may have the time or an id of its run. */
+function withoutIds(failure: ReplayFailure): ReplayFailure {
+  const { error } = failure;
   if (error === undefined) return failure;
   return { ...failure, error: { ...error, message: withoutValues(error.message, new Set()) } };
 }
 
-/** Not every id in a message can be recognized as one, so the stack identifies an exception too. */
-function haveSameCause(first: ReplayFailure, second: ReplayFailure): boolean {
-  if (causeOf(withoutIncidentals(first)) === causeOf(withoutIncidentals(second))) return true;
-  const stackOf = ({ error }: ReplayFailure): string[] =>
-    error?.frames?.map(({ file, line }) => `${file}:${line}`) ?? [];
-  return stackOf(first).length > 0 && isDeepStrictEqual(stackOf(first), stackOf(second));
-}
-
-/** Whether `repeated` has a failure of each cause that `original` has. */
-export function hasAllCauses(repeated: ShardResult, original: ShardResult): boolean {
-  return failuresIn(original).every((failure) =>
-    failuresIn(repeated).some((other) => haveSameCause(failure, other)),
-  );
-}
-
-/** Whether `other` fails alike in the same steps, and has a file if `failure` has one. */
-function isTwinOf(failure: ReplayFailure, other: ReplayFailure): boolean {
+/** Whether the code did exactly the same. A case that runs alone gets no hints. */
+function haveSameOutcome(first: ReplayFailure, second: ReplayFailure): boolean {
   const scheduleOf = ({ schedule }: ReplayFailure): unknown[] => [
     schedule?.seed,
     schedule?.decisions,
   ];
   return (
-    isSameFailure(withoutIncidentals(failure), withoutIncidentals(other)) &&
-    isDeepStrictEqual(scheduleOf(failure), scheduleOf(other)) &&
+    isSameFailure({ ...first, hints: [] }, { ...second, hints: [] }) &&
+    isDeepStrictEqual(scheduleOf(first), scheduleOf(second))
+  );
+}
+
+/** Whether `other` fails alike in the same steps, and has a file if `failure` has one. */
+function isTwinOf(failure: ReplayFailure, other: ReplayFailure): boolean {
+  return (
+    haveSameOutcome(withoutIds(failure), withoutIds(other)) &&
     (failure.trace === undefined || other.trace !== undefined)
+  );
+}
+
+/** Other failures may have kept a run from reaching this one, so its case then runs alone. */
+async function findRecurrence(
+  failure: ReplayFailure,
+  others: readonly ReplayFailure[],
+  runCase: RunCase | undefined,
+  matches: (failure: ReplayFailure, other: ReplayFailure) => boolean,
+): Promise<ReplayFailure | undefined> {
+  const other =
+    others.find((each) => matches(failure, each)) ??
+    (failure.failing && (await runCase?.(failure.failing)));
+  return other !== undefined && matches(failure, other) ? other : undefined;
+}
+
+/** This decides a verdict, so it ignores no difference, not even one that looks like an id. */
+export async function allRecur(
+  failures: readonly ReplayFailure[],
+  repeated: readonly ReplayFailure[],
+  runCase: RunCase | undefined,
+): Promise<boolean> {
+  for (const failure of failures)
+    if (!(await findRecurrence(failure, repeated, runCase, haveSameOutcome))) return false;
+  return failures.length > 0;
+}
+
+/** Marks the files of a run in the former order, for a model in which that is the sorted one too. */
+export function inBothOrders(result: ShardResult): ShardResult {
+  return mapFailures(result, (failure) =>
+    failure.trace === undefined ? failure : savedForEitherOrder(failure, failure.trace),
   );
 }
 
@@ -62,11 +86,8 @@ export async function withCommonFailures(
 ): Promise<ShardResult | undefined> {
   const formerFiles = new Map<ReplayFailure, string>();
   for (const failure of shownFailuresIn(sorted)) {
-    // Other failures may have kept the former run from reaching this one.
-    const twin =
-      failuresIn(former).find((other) => isTwinOf(failure, other)) ??
-      (failure.failing && (await runInFormerOrder?.(failure.failing)));
-    if (twin === undefined || !isTwinOf(failure, twin)) return undefined;
+    const twin = await findRecurrence(failure, failuresIn(former), runInFormerOrder, isTwinOf);
+    if (twin === undefined) return undefined;
     if (failure.trace !== undefined) formerFiles.set(failure, twin.trace!);
   }
   return mapFailures(sorted, (failure) => {

@@ -1,45 +1,44 @@
 /**
- * A project without `strict` does not say whether its binding was written before sets were sorted.
- * If such a binding fails only because they are, it gets the result of the former order, with a gap.
+ * A project without `strict` does not say whether its binding was written before sets were sorted. Its
+ * code first gets the former order. If it fails only because of that, it gets sorted sets, with a gap.
  *
  * Invariants:
- * - Failures are set aside only if each of their causes recurs after a run in the former order has
- *   passed. One that depends on chance, or on what ran before, therefore is not blamed on the order.
- * - If code fails in both orders, it is reported with failures that the former order has. Any other
- *   may be due to the sorting alone, and its saved file would then still fail after the repair.
- *   If the run in the former order does not finish, the result says so.
+ * - The first run is that of 0.5.0, and nothing precedes it. If it passes, nothing follows it.
+ * - Its failures are set aside only if each recurs, in the same steps with the same values, after a run
+ *   with sorted sets has passed. In any doubt they stand, as they did in 0.5.0.
+ * - That pass is provisional. The result comes from a last run, which has one order for all shards.
+ * - If code fails in both orders, it is reported with failures that the former order has.
  */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { BindingError } from '../../../project/binding/binding.ts';
+import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import type { RunCase } from '../failingCase.ts';
 import { isClean } from '../strategyResult.ts';
 import type { SetOrder } from '../valueOrder.ts';
 import type { ReplaySettings, ShardJob } from './shard.ts';
-import { hasShardFailed, type ShardResult } from './shardResult.ts';
+import { failuresIn, hasShardFailed, type ShardResult } from './shardResult.ts';
 
 /** The options of a shard that a repetition must reset or omit. */
 export interface RepeatedOptions {
   readonly signal: AbortSignal;
   readonly onInterim?: ((result: ShardResult) => void) | undefined;
+  /** Receives each failure as it is found. Shrinking may turn it into another. */
+  readonly onFailure?: ((failure: ReplayFailure) => void) | undefined;
   readonly part?: { readonly offered?: Uint8Array | undefined } | undefined;
 }
 
 const orderGap = (): Gap =>
   gap(
     'order-of-sets',
-    'the code fails if sets arrive sorted, so it was checked in their order of 0.5.0',
+    'the code fails if sets arrive in their order of 0.5.0, so it was checked with sorted sets',
   );
 
-const formerFailureWarning =
-  "sets arrived in their order of 0.5.0, because the code also fails if they are sorted, though not alike: if the binding relies on their being sorted, set strict: '0.6' in the config";
+/** A warning for a failure that may be due to the former order. */
+export const formerOrderWarning = (circumstances: string): string =>
+  `sets arrived in their order of 0.5.0, ${circumstances}: if the binding relies on their being sorted, set strict: '0.6' in the config`;
 
-const uncomparedWarning =
-  "sets arrived sorted, and the comparison with their order of 0.5.0 did not finish: if the binding relies on that order, set strict: '0.5' in the config";
-
-const otherCausesWarning =
-  "the code passed with sets in their order of 0.5.0, but not every failure with sorted sets recurred: if the binding relies on that order, set strict: '0.5' in the config";
-
-export const untilFailure = { firstFailureOnly: true, continues: false, maxFailures: 1 };
+const sortedFailureWarning =
+  'sets arrived sorted, and the code also fails in their order of 0.5.0, though not alike';
 
 export const withSettings = (job: ShardJob, changes: Partial<ReplaySettings>): ShardJob => ({
   ...job,
@@ -49,20 +48,15 @@ export const withSettings = (job: ShardJob, changes: Partial<ReplaySettings>): S
 export const inOrder = (job: ShardJob, valueOrder: SetOrder): ShardJob =>
   withSettings(job, { presumptions: { ...job.settings.presumptions!, valueOrder } });
 
-export const inFormerOrder = (job: ShardJob): ShardJob => inOrder(job, 'former');
-
-const withOrderGap = (result: ShardResult): ShardResult => ({
-  ...result,
-  gaps: [...result.gaps, orderGap()],
-});
-
 export const withWarning = (result: ShardResult, warning: string): ShardResult => ({
   ...result,
   warnings: [...result.warnings, warning],
 });
 
-export const needsFormerOrder = ({ gaps }: ShardResult): boolean =>
-  gaps.some(({ id }) => id === 'order-of-sets');
+const failedIn = (orderOfFailure: SetOrder, result: ShardResult): ShardResult => ({
+  ...result,
+  orderOfFailure,
+});
 
 /** Code without a spec receives no sets, and only a graph knows all its values in advance. */
 export const mayHaveTwoOrders = ({ graph, traces, guided }: ShardJob): boolean =>
@@ -92,57 +86,94 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   options: Options,
   { inOneOrder: run, casesOf, settle }: Runs<Options>,
 ): Promise<ShardResult> {
-  if (job.settings.presumptions?.valueOrder !== 'either') return run(job, options);
+  const { presumptions, chosenOrder, firstFailureOnly } = job.settings;
+  if (presumptions?.valueOrder !== 'either') return run(job, options);
+  if (chosenOrder !== undefined)
+    return failedIn(chosenOrder, await run(inOrder(job, chosenOrder), options));
+
   const offeredBefore = options.part?.offered?.slice() ?? [];
   let hasTwoOrders: boolean | undefined;
   // The table has the model's constants only once a run has begun.
   const needsSecondRun = (): boolean => (hasTwoOrders ??= mayHaveTwoOrders(job));
   const uncompared = (result: ShardResult): ShardResult =>
-    needsSecondRun() ? withWarning(result, uncomparedWarning) : result;
-  const onInterim = (interim: ShardResult): void => options.onInterim?.(uncompared(interim));
-  const unsettledRun = run(job, { ...options, onInterim });
+    needsSecondRun()
+      ? withWarning(
+          result,
+          formerOrderWarning('and the comparison with sorted sets did not finish'),
+        )
+      : result;
+  const found: ReplayFailure[] = [];
+  const unsettledRun = run(job, {
+    ...options,
+    onInterim: (interim) => options.onInterim?.(uncompared(interim)),
+    onFailure: (failure) => found.push(failure),
+  });
   const first = await unsettledRun.catch(ignoreFailedStart);
-  if ((first !== undefined && !hasShardFailed(first)) || !needsSecondRun()) return unsettledRun;
-  const firstRun = unsettledRun.then(settle);
-  const sorted = await firstRun.catch(ignoreFailedStart);
+  if (first !== undefined && !hasShardFailed(first)) return first;
 
-  const { hasAllCauses, withCommonFailures } = await import('./commonFailures.ts');
-  const repeat = (repeatedJob: ShardJob): Promise<ShardResult> => {
+  const { allRecur, inBothOrders, withCommonFailures } = await import('./commonFailures.ts');
+  if (!needsSecondRun())
+    return job.graph === undefined ? unsettledRun : unsettledRun.then(inBothOrders);
+  const formerRun = unsettledRun.then(settle);
+  const former = await formerRun.catch(ignoreFailedStart);
+  const standingWith = async (circumstances: string): Promise<ShardResult> =>
+    withWarning(await formerRun, formerOrderWarning(circumstances));
+  const repeat = (
+    repeatedJob: ShardJob,
+    onFailure?: RepeatedOptions['onFailure'],
+  ): Promise<ShardResult | undefined> => {
     options.part?.offered?.set(offeredBefore);
     // If the thread is lost meanwhile, the first failure stands.
-    return run(repeatedJob, { ...options, onInterim: undefined }).then(settle);
+    const laterOptions = { ...options, onInterim: undefined, onFailure };
+    return run(repeatedJob, laterOptions).then(settle, ignoreFailedStart);
   };
-  const former = await repeat(inFormerOrder(job)).catch(ignoreFailedStart);
-  if (former === undefined) return firstRun;
-  if (options.signal.aborted) return firstRun.then(uncompared);
-  if (hasShardFailed(former)) {
+
+  const sorted = await repeat(inOrder(job, 'sorted'));
+  if (sorted === undefined) return formerRun;
+  if (options.signal.aborted) return formerRun.then(uncompared);
+  if (hasShardFailed(sorted)) {
+    if (former === undefined) return failedIn('sorted', withWarning(sorted, sortedFailureWarning));
     // Nobody reads the failure of a mutant.
-    if (job.settings.firstFailureOnly === true) return firstRun;
-    const common =
-      sorted && (await withCommonFailures(sorted, former, casesOf(inFormerOrder(job), options)));
-    return common ?? { ...withWarning(former, formerFailureWarning), orderOfFailure: 'former' };
+    if (firstFailureOnly === true) return former;
+    const common = await withCommonFailures(sorted, former, casesOf(job, options));
+    if (common !== undefined) return failedIn('sorted', common);
+    return standingWith('and the code also fails if they are sorted, though not alike');
   }
-  if (!isPass(former, options)) return firstRun.then(uncompared);
-  const shortJob = withSettings(job, untilFailure);
-  const recursIn = (again: ShardResult): boolean =>
-    hasShardFailed(again) && (sorted === undefined || hasAllCauses(again, sorted));
-  let again = await repeat(shortJob);
-  // The short run ends at its first failure, so it cannot show several causes.
-  if (!recursIn(again) && sorted !== undefined) again = await repeat(job);
-  if (recursIn(again) && isPass(await repeat(inFormerOrder(shortJob)), options))
-    return withOrderGap(former);
-  if (options.signal.aborted) return firstRun.then(uncompared);
-  const hasOtherCauses = hasShardFailed(again) && !recursIn(again);
-  return hasOtherCauses ? withWarning(await firstRun, otherCausesWarning) : firstRun;
+  if (!isPass(sorted, options)) return formerRun.then(uncompared);
+
+  const foundAgain: ReplayFailure[] = [];
+  const again = await repeat(job, (failure) => foundAgain.push(failure));
+  const isDueToOrder =
+    (again === undefined || hasShardFailed(again)) &&
+    (await allRecur(
+      [...found, ...(former ? failuresIn(former) : [])],
+      [...foundAgain, ...(again ? failuresIn(again) : [])],
+      casesOf(job, options),
+    ));
+  if (options.signal.aborted) return formerRun.then(uncompared);
+  if (isDueToOrder) return { ...sorted, needsSortedOrder: true };
+  if (again !== undefined && !hasShardFailed(again)) return formerRun;
+  return standingWith('and the code then passed with sorted sets, but not every failure recurred');
 }
 
-/** Code that passes each job in one order or the other may still fail in both. */
+/**
+ * Repeats all jobs with sorted sets if one needs them, because code that passes each job in one order
+ * or the other may still fail in both. If it can, `runAll` must load the code anew, because a failed run
+ * may have used up a bug that occurs once per process.
+ */
 export async function runInCommonOrder(
   jobs: readonly ShardJob[],
   runAll: (jobs: readonly ShardJob[]) => Promise<ShardResult[]>,
 ): Promise<ShardResult[]> {
   const results = await runAll(jobs);
-  const isMixed = results.some(needsFormerOrder) && !results.every(needsFormerOrder);
-  if (!isMixed || results.some(hasShardFailed)) return results;
-  return (await runAll(jobs.map(inFormerOrder))).map(withOrderGap);
+  if (!results.some(({ needsSortedOrder }) => needsSortedOrder) || results.some(hasShardFailed))
+    return results;
+  const confirmed = await runAll(jobs.map((job) => withSettings(job, { chosenOrder: 'sorted' })));
+  if (confirmed.some(hasShardFailed))
+    return confirmed.map((each) => withWarning(each, sortedFailureWarning));
+  return confirmed.map((each) => ({
+    ...each,
+    gaps: [...each.gaps, orderGap()],
+    needsSortedOrder: true,
+  }));
 }

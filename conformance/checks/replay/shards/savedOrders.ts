@@ -2,21 +2,18 @@
  * Repeats each saved failure with sets in the order in which it was found, because the same steps may
  * miss its bug in another one. A version of `strict` still chooses between sorted and former.
  *
- * Invariants:
- * - Failures that need different orders never share a run.
- * - The files that may pass in either order must all pass in the same one.
+ * Invariant: failures that need different orders never share a run.
  */
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { hasNeverStarted } from '../bindingMistakes.ts';
 import { presumedOrder, savedOrderOf, type SavedOrder, type SetOrder } from '../valueOrder.ts';
 import {
+  formerOrderWarning,
   ignoreFailedStart,
   inOrder,
   isPass,
   mayHaveTwoOrders,
-  runInCommonOrder,
   runInEitherOrder,
-  untilFailure,
   withSettings,
   withWarning,
   type RepeatedOptions,
@@ -40,14 +37,15 @@ interface Group {
 }
 
 const dueToOrderWarnings: Record<SetOrder, string> = {
-  former:
-    "sets arrived in their order of 0.5.0, in which this failure was saved: if the binding relies on their being sorted, set strict: '0.6' in the config",
+  former: formerOrderWarning('in which this failure was saved'),
   sorted:
     "sets arrived sorted, as they did when this failure was saved: if the binding relies on their order of 0.5.0, set strict: '0.5' in the config",
 };
 
 const overruledWarning =
   'a failure was saved with sets in another order than `strict` now chooses, so its steps may miss the bug: replay the whole model too';
+
+const untilFailure = { firstFailureOnly: true, continues: false, maxFailures: 1 };
 
 const opposite = (order: SetOrder): SetOrder => (order === 'former' ? 'sorted' : 'former');
 
@@ -113,23 +111,11 @@ export async function runInSavedOrders<Options extends RepeatedOptions>(
   const groups = groupsOf(job);
   const [first = { job }] = groups;
   if (groups.length <= 1) return runGroup(first, options, runs);
-  const runInTurn = async (some: readonly Group[]): Promise<ShardResult[]> => {
-    const results: ShardResult[] = [];
-    for (const group of some) results.push(await runGroup(group, options, runs).then(runs.settle));
-    return results;
-  };
-  const numbered = groups.map((group, runNumber) => ({
-    ...group,
-    job: { ...group.job, runNumber },
-  }));
-  const open = numbered.filter(({ order }) => order === undefined || order === 'either');
-  const results = [
-    ...(await runInTurn(numbered.filter((group) => !open.includes(group)))),
-    ...(await runInCommonOrder(
-      open.map((group) => group.job),
-      (jobs) => runInTurn(open.map((group, i) => ({ ...group, job: jobs[i]! }))),
-    )),
-  ];
+  const results: ShardResult[] = [];
+  for (const [runNumber, group] of groups.entries()) {
+    const numbered = { ...group, job: { ...group.job, runNumber } };
+    results.push(await runGroup(numbered, options, runs).then(runs.settle));
+  }
   const joined = results.reduce(joinRuns);
   // Alone, a run reports that as an error of the binding.
   if (hasNeverStarted(joined.strategies)) await runGroup(first, options, runs);

@@ -36,8 +36,10 @@ export interface ShardResult extends ShardFacts {
   readonly uncaught: readonly ReplayFailure[];
   /** With `savesFailures`: the calls of running code that a waiver of its failures would excuse. */
   readonly failedCalls?: StepsByAction | undefined;
-  /** The order in which sets arrived, if the project presumes none. Default: sorted. */
+  /** The order in which sets arrived, if the project presumes none. Default: the former one. */
   readonly orderOfFailure?: SetOrder;
+  /** Set if the code has passed with sorted sets, and fails in their former order. */
+  readonly needsSortedOrder?: true;
   /** How the binding's `close` failed, if it did. */
   readonly closeProblem?: string | undefined;
 }

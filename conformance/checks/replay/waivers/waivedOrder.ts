@@ -1,7 +1,7 @@
 /** A known bug is recognized only with sets in the order in which it was saved. */
 import { gap } from '../../../base/verdict/findings.ts';
 import type { CodeBinding } from '../driver.ts';
-import { inFormerOrder } from '../shards/eitherOrder.ts';
+import { inOrder } from '../shards/eitherOrder.ts';
 import type { ShardJob } from '../shards/shard.ts';
 import type { ShardResult } from '../shards/shardResult.ts';
 import { readWaivers } from './readWaivers.ts';
@@ -12,17 +12,17 @@ export async function runInWaivedOrder(
   run: (job: ShardJob) => Promise<ShardResult>,
 ): Promise<ShardResult> {
   const { presumptions, mode } = job.settings;
-  const isOpen = presumptions?.valueOrder === 'either' && mode !== 'trace';
-  if (!isOpen || !readWaivers(binding, job).some(({ setOrder }) => setOrder === 'former'))
-    return run(job);
-  const result = await run(inFormerOrder(job));
-  const text =
-    'a known bug was saved with sets in their order of 0.5.0, so the code got that order';
+  if (presumptions?.valueOrder !== 'either' || mode === 'trace') return run(job);
+  const orders = readWaivers(binding, job).map(({ setOrder }) => setOrder);
+  if (!orders.includes('sorted'))
+    return run(orders.includes('former') ? inOrder(job, 'former') : job);
+  const result = await run(inOrder(job, 'sorted'));
+  const text = 'a known bug was saved with sorted sets, so the code got that order';
   const next =
-    "Set strict: '0.5' in the config to keep the order, or strict: '0.6' and save the failure again.";
+    "Set strict: '0.6' in the config to keep the order, or strict: '0.5' and save the failure again.";
   return {
     ...result,
     gaps: [...result.gaps, gap('order-of-sets', text, { next })],
-    orderOfFailure: 'former',
+    orderOfFailure: 'sorted',
   };
 }

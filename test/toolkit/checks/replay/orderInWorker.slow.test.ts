@@ -1,10 +1,12 @@
 /** Without `strict`, what only a worker thread can observe must count for the order of sets that caused it. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { mutateBinding } from '../../../../conformance/ui/library/mutateBinding.ts';
 import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
 import { SourceTree } from '../../base/userCode/sourceTree.ts';
 import { blockForever } from '../../blockForever.ts';
-import { hasJava } from '../../tlcPresent.ts';
+import { verifyInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { ToyProject } from '../../toyProject.ts';
 
 const model = {
   'package.json': { type: 'module' },
@@ -31,7 +33,8 @@ const bindings = {
     actions: { Route(state, { r }) { const { first } = state; ${statement}; state.target = r; } },`,
 };
 
-const throwIfSorted = "if (first !== 'west') throw new Error('no way')";
+const throwUnless = (region: string) => `if (first !== '${region}') throw new Error('no way')`;
+const throwUnlessSorted = throwUnless('central');
 
 async function replayWith(fields: string, timeoutMs = 60_000) {
   const tree = new SourceTree({
@@ -53,43 +56,62 @@ describe.each(Object.entries(bindings))('%s code with an unhandled rejection', (
     expect((await replayWith(bindingWith(statement))).verdict).toBe('violation');
   });
 
-  it('fails if it occurs only once, beside a failure that sorted sets cause', async () => {
-    const statement = `globalThis.warmUp ??= Promise.reject(new Error('cold')); ${throwIfSorted}`;
+  it('fails if it occurs only once, beside a failure that the former order causes', async () => {
+    const statement = `globalThis.warmUp ??= Promise.reject(new Error('cold')); ${throwUnlessSorted}`;
     expect((await replayWith(bindingWith(statement))).verdict).toBe('violation');
   });
 
-  it('passes if a timer of the sorted run raises it after that run has failed', async () => {
+  it('passes if a timer of the run in the former order raises it after that run has failed', async () => {
     const late = "setTimeout(() => Promise.reject(new Error('late')), 100)";
-    const statement = `if (first !== 'west') ${late}; ${throwIfSorted}`;
+    const statement = `if (first !== 'central') ${late}; ${throwUnlessSorted}`;
     expect((await replayWith(bindingWith(statement))).verdict).toBe('ok');
   });
 
-  it('passes with a gap if only sorted sets cause it', async () => {
-    const statement = "if (first !== 'west') Promise.reject(new Error('no way'))";
+  it('passes with a gap if only the former order causes it', async () => {
+    const statement = "if (first !== 'central') Promise.reject(new Error('no way'))";
     const { verdict, gaps } = await replayWith(bindingWith(statement));
     expect(verdict).toBe('ok');
     expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
   });
 });
 
-it.skipIf(!hasJava)(
-  'judges mutants in the order that the unchanged code needs, and says so',
-  async () => {
+describe.each(Object.entries(bindings))('%s code', (_, bindingWith) => {
+  it('fails if its first call is wrong, and the former order hides that', async () => {
+    const isCold = '(globalThis.calls = (globalThis.calls ?? 0) + 1) === 1';
+    const statement = `const isCold = ${isCold}; ${throwUnlessSorted}; if (isCold) r = 'north'`;
+    const { verdict, warnings } = await replayWith(bindingWith(statement));
+    expect(verdict).toBe('violation');
+    expect(JSON.stringify(warnings)).toContain('sets arrived sorted');
+  });
+
+  it.each([
+    { effect: 'a late exception', statement: "setTimeout(() => { throw new Error('late'); }, 20)" },
+    { effect: 'an endless loop', statement: blockForever },
+  ])('keeps its pass if sorted sets would cause $effect', async ({ statement }) => {
+    const fields = bindingWith(`if (first !== 'west') { ${statement} }`);
+    expect((await replayWith(fields)).verdict).toBe('ok');
+  });
+});
+
+const routeBinding = `import { route } from './route.js';
+  export default {
+    name: 'route',
+    spec: 'Route.tla',
+    model: 'Route.cfg',
+    init: ({ Regions }) => ({ regions: [...Regions], target: 'west' }),
+    view: ({ target }) => ({ target }),
+    actions: { Route: route },
+  };`;
+
+describe.skipIf(!hasJava)('mutants', () => {
+  it('are judged in the order that the unchanged code needs, with a gap', async () => {
     const tree = new SourceTree({
       ...model,
-      'route.js': `export function route({ first }, { r }) {
-      if (first !== 'west') Promise.reject(new Error('no way'));
-      return { first, target: r };
-    }`,
-      'binding.js': `import { route } from './route.js';
-      export default {
-        name: 'route',
-        spec: 'Route.tla',
-        model: 'Route.cfg',
-        init: ({ Regions }) => ({ first: [...Regions][0], target: 'west' }),
-        view: ({ target }) => ({ target }),
-        actions: { Route: route },
-      };`,
+      'route.js': `export function route({ regions }, { r }) {
+        if (regions[0] !== 'central') Promise.reject(new Error('no way'));
+        return { regions, target: r };
+      }`,
+      'binding.js': routeBinding,
     });
     const { killed, gaps } = await mutateBinding(tree.path('binding.js'), {
       code: true,
@@ -98,12 +120,43 @@ it.skipIf(!hasJava)(
     expect(killed).toBeGreaterThan(0);
     expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
     expect(gaps).not.toContainEqual(expect.objectContaining({ id: 'unfinished' }));
-  },
-);
+  });
 
-it('says so if the run in the former order does not finish', async () => {
-  const statement = `${throwIfSorted}; ${blockForever}`;
+  // The mutant passes with sorted sets, and fails in the former order.
+  it.each([
+    { first: 'regions.toSorted()[0]', verdict: 'killed' },
+    { first: 'regions.slice()[0]', verdict: 'survived' },
+  ])(
+    'that are seeded in code with $first have the verdict $verdict',
+    async ({ first, verdict }) => {
+      const patch = { file: 'route.js', find: first, replace: 'regions[0]', property: 'replay' };
+      const project = new ToyProject({
+        ...model,
+        'bisim.config.ts':
+          "export default { parallel: 1, specDirectories: [{ specs: '.', binding: 'binding.js' }] };",
+        'models.json': {
+          models: [{ model: 'Route', cfg: 'Route.cfg', mode: 'check', replay: true }],
+          mutants: 'mutants.json',
+        },
+        'mutants.json': [
+          { id: 'unsorted', title: 'no sorting', ...patch, killedBy: 'Route', control: 'Route' },
+        ],
+        'route.js': `export const route = ({ regions }, { r }) =>
+        ({ regions, target: ${first} === 'central' ? r : 'north' });`,
+        'binding.js': routeBinding,
+      });
+      onTestFinished(() => project.remove());
+      const { report } = await verifyInProcess(project, [], {
+        TLA2TOOLS_JAR: (await testJar()).path,
+      });
+      expect(report.mutants.list).toMatchObject([{ verdict }]);
+    },
+  );
+});
+
+it('says so if the run with sorted sets does not finish', async () => {
+  const statement = `${throwUnlessSorted}; ${blockForever}`;
   const { verdict, warnings } = await replayWith(bindings.running(statement), 10_000);
   expect(verdict).toBe('violation');
-  expect(JSON.stringify(warnings)).toContain('their order of 0.5.0 did not finish');
+  expect(JSON.stringify(warnings)).toContain('the comparison with sorted sets did not finish');
 });

@@ -273,15 +273,21 @@ describe('a trace in the former order', () => {
       expect(await repeat(broken, traces)).toMatchObject({ verdict: 'violation', paths: 2 });
   });
 
-  it('waives its bug without strict, and says in which order the code ran', async () => {
-    const tree = new SourceTree(files);
-    const broken = byConstant(tree, 0);
-    const waivers = { [await saveFailure(tree, broken, '0.5')]: 'a known bug' };
-    const options = { checker: 'engine', gaps: { strict: false } } as const;
-    const { report } = await replayBinding({ ...broken, waivers }, options);
-    expect(report.verdict).toBe('ok');
-    expect(report.gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
-  });
+  it.each([
+    { strict: '0.5', hasGap: false },
+    { strict: '0.6', hasGap: true },
+  ] as const)(
+    'waives without strict a bug that was saved under $strict',
+    async ({ strict, hasGap }) => {
+      const tree = new SourceTree(files);
+      const broken = byConstant(tree, 0);
+      const waivers = { [await saveFailure(tree, broken, strict)]: 'a known bug' };
+      const options = { checker: 'engine', gaps: { strict: false } } as const;
+      const { report } = await replayBinding({ ...broken, waivers }, options);
+      expect(report.verdict).toBe('ok');
+      expect(report.gaps?.some(({ id }) => id === 'order-of-sets')).toBe(hasGap);
+    },
+  );
 
   it('passes with a warning if strict chooses the other order', async () => {
     const tree = new SourceTree(files);
@@ -344,8 +350,8 @@ describe.each([
       const { verdict, gaps = [] } = await repeat(reliant(tree), traces);
       expect(verdict).toBe('ok');
       // A trace that ends with West never clears its target.
-      const needsFormerOrder = isFormer && action === 'Clear';
-      expect(gaps.some(({ id }) => id === 'order-of-sets')).toBe(needsFormerOrder);
+      const needsSortedOrder = !isFormer && action === 'Clear';
+      expect(gaps.some(({ id }) => id === 'order-of-sets')).toBe(needsSortedOrder);
     },
   );
 });
@@ -414,13 +420,11 @@ describe('a binding that clears "west" only in the former order', () => {
   const saveHidden = (tree: SourceTree, strict: Strict) =>
     saveClearing(tree, throwingIn('Clear', reliant(tree)), strict, 'west');
 
-  it('passes a trace once the bug that hid its reliance is fixed, with a gap', async () => {
+  it('passes a trace once the bug that hid its reliance is fixed', async () => {
     const tree = new SourceTree(files);
     const traces = [await saveHidden(tree, false)];
     expect((await repeat(throwingIn('Clear', reliant(tree)), traces)).verdict).toBe('violation');
-    const { verdict, gaps } = await repeat(reliant(tree), traces);
-    expect(verdict).toBe('ok');
-    expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
+    expect((await repeat(reliant(tree), traces)).verdict).toBe('ok');
   });
 
   // The same trace cannot tell this from a bug whose exception is now swallowed.
@@ -478,6 +482,12 @@ Next == Add
     await saveFailure(tree, counter(tree, { Add: [0] }), '0.5'),
     await saveFailure(tree, counter(tree, { Add: [1] }), '0.6'),
   ];
+
+  it('saves a failure for either order, since its model has no set', async () => {
+    const tree = new SourceTree(counterFiles);
+    const saved = await saveFailure(tree, counter(tree, { Add: [0] }), false);
+    expect(savedInfo(saved).setOrder).toBe('either');
+  });
 
   it('passes failures of its first call once they are fixed, with one self-test', async () => {
     const tree = new SourceTree(counterFiles);

@@ -74,8 +74,8 @@ describe.each(['constant', 'argument'] as const)(
       { strict: '0.6', name: 'b', verdict: 'violation', hasGap: false },
       { strict: '0.5', name: 'a', verdict: 'violation', hasGap: false },
       { strict: '0.5', name: 'b', verdict: 'ok', hasGap: false },
-      { strict: undefined, name: 'a', verdict: 'ok', hasGap: false },
-      { strict: undefined, name: 'b', verdict: 'ok', hasGap: true },
+      { strict: undefined, name: 'a', verdict: 'ok', hasGap: true },
+      { strict: undefined, name: 'b', verdict: 'ok', hasGap: false },
       { strict: undefined, name: 'c', verdict: 'violation', hasGap: false },
     ] as const)(
       'gets $verdict for $name under strict: $strict',
@@ -85,6 +85,15 @@ describe.each(['constant', 'argument'] as const)(
     );
   },
 );
+
+it('gives sorted sets to no code that passes in the former order without strict', async () => {
+  const received = new Set<string>();
+  await replayPick('b', undefined, ({ constant, argument }) => {
+    received.add([...constant, ...argument].join(''));
+    return 'b';
+  });
+  expect([...received]).toEqual(['baba']);
+});
 
 it('does not blame the order for a failure that does not recur', async () => {
   let calls = 0;
@@ -102,15 +111,18 @@ describe('running code without strict', () => {
     readonly first: string;
   }
 
-  /** Each of two desks has a path of its own, on which the model picks "b". */
-  const graph = () =>
+  /** Each of two desks has a path of its own, on which the model picks `picked`. Its table meets "b" first. */
+  const graph = (picked: string) =>
     graphOf({
       initial: [{ picked: 'b', desk: 0 }],
       labels: [1, 2].map((desk) => ({ action: 'Pick', args: [desk, new Set(['a', 'b'])] })),
-      next: (state, { args }) => (state['desk'] === 0 ? [{ picked: 'b', desk: args[0]! }] : []),
+      next: (state, { args }) => (state['desk'] === 0 ? [{ picked, desk: args[0]! }] : []),
     });
 
-  function replayDesks(pick: (state: Desk) => string, { parallel = 1, leader = '' } = {}) {
+  function replayDesks(
+    pick: (state: Desk) => string,
+    { parallel = 1, leader = '', picked = 'b' } = {},
+  ) {
     const binding = defineRunningBinding<Desk>({
       name: 'desks',
       spec: 'Desks.tla',
@@ -135,7 +147,7 @@ describe('running code without strict', () => {
       boundedLeaves: false,
     };
     return replay(
-      { graph: graph(), facts },
+      { graph: graph(picked), facts },
       {
         binding,
         settings: replaySettings({
@@ -151,8 +163,8 @@ describe('running code without strict', () => {
     );
   }
 
-  it('keeps its pass if `start` throws only in sorted order', async () => {
-    expect((await replayDesks(() => 'b', { leader: 'b' })).verdict).toBe('ok');
+  it.each(['a', 'b'])('passes if `start` throws unless %s comes first', async (leader) => {
+    expect((await replayDesks(() => 'b', { leader })).verdict).toBe('ok');
   });
 
   it('is an error if `start` throws in both orders', async () => {
@@ -161,18 +173,42 @@ describe('running code without strict', () => {
 
   const needsBothOrders = ({ desk, first }: Desk) => ((desk === 1) === (first === 'a') ? 'b' : 'c');
 
-  it('does not blame the order for one failure because another recurs', async () => {
-    let calls = 0;
-    const coldAtFirst = ({ first }: Desk) => {
-      if ((calls += 1) === 1) throw new Error('not warmed up');
-      return first;
-    };
-    const { verdict, warnings } = await replayDesks(coldAtFirst);
-    expect(verdict).toBe('violation');
-    expect(warnings).toEqual([expect.stringContaining("set strict: '0.5'")]);
+  describe.each(['a', 'b'])('that relies on %s coming first', (picked) => {
+    it('passes', async () => {
+      expect((await replayDesks(({ first }) => first, { picked })).verdict).toBe('ok');
+    });
+
+    it('fails if the same action takes a wrong step once', async () => {
+      let calls = 0;
+      const wrongAtFirst = ({ first }: Desk) => ((calls += 1) === 1 ? 'c' : first);
+      const { verdict, warnings } = await replayDesks(wrongAtFirst, { picked });
+      expect(verdict).toBe('violation');
+      expect(warnings).toEqual([expect.stringContaining("set strict: '0.6'")]);
+    });
+
+    it('fails if one statement throws for the order, and once for another reason', async () => {
+      let calls = 0;
+      const coldAtFirst = ({ first }: Desk) => {
+        const attempts = (calls += 1) === 1 ? 0 : 1;
+        if (attempts === 0 || first !== picked)
+          throw new Error(`failed after ${attempts} attempts`);
+        return first;
+      };
+      expect((await replayDesks(coldAtFirst, { picked })).verdict).toBe('violation');
+    });
+
+    it('passes if only one shard needs that order', async () => {
+      const pick = ({ desk, first }: Desk) => (desk === 1 ? first : picked);
+      expect((await replayDesks(pick, { picked, parallel: 2 })).verdict).toBe('ok');
+    });
+
+    it('reports its bug if `start` throws in the other order', async () => {
+      const { failures } = await replayDesks(() => 'c', { leader: picked });
+      expect(failures[0]).toMatchObject({ kind: 'forbidden', action: 'Pick' });
+    });
   });
 
-  it('keeps its pass if it throws with another message each time that sets are sorted', async () => {
+  it('keeps its pass if it would throw with another message each time that sets are sorted', async () => {
     let id = '';
     const withRequestId = ({ first }: Desk) => {
       if (first !== 'b') throw new Error(`request ${(id += 'x')} failed`);
@@ -183,16 +219,6 @@ describe('running code without strict', () => {
 
   it('fails if its shards pass in different orders', async () => {
     expect((await replayDesks(needsBothOrders, { parallel: 2 })).verdict).toBe('violation');
-  });
-
-  it('keeps its pass if only one shard needs the former order', async () => {
-    const pick = ({ desk, first }: Desk) => (desk === 1 ? first : 'b');
-    expect((await replayDesks(pick, { parallel: 2 })).verdict).toBe('ok');
-  });
-
-  it('reports its bug if `start` throws only in sorted order', async () => {
-    const { failures } = await replayDesks(() => 'c', { leader: 'b' });
-    expect(failures[0]).toMatchObject({ kind: 'forbidden', action: 'Pick' });
   });
 
   const wrongOnLastPath =

@@ -281,6 +281,6 @@ conformanceSuite(binding, { mode: 'tours' });
     child.stdout?.resume();
     await new Promise((resolve) => child.once('close', resolve));
     rmSync(path('test/order.test.ts'));
-    expect(output).toContain('sets in their order of 0.5.0, which another test needs');
+    expect(output).toContain('sorted sets, which another test needs');
   });
 });
