@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { Project } from '../../project/config/project.ts';
 import { writeCounts } from '../../project/config/writeCounts.ts';
 import type { TaskTime } from '../../results/schemas/verifyReport.ts';
+import { orderForMutants } from '../mutate/orderForMutants.ts';
 import { namesOf, secondsSince, type Execution, type TimedResult } from './execution.ts';
 import { openPool, type KeptPool } from './pool.ts';
 import { judgeRunCode } from './runFindings.ts';
@@ -69,7 +70,7 @@ async function runInWorker(
   const unjudged = resultIfModelFailed(task, results);
   if (unjudged !== undefined) return unjudged;
   try {
-    const result = await pool.run(withCoverage(task, results, project), {
+    const result = await pool.run(withModelResults(task, results, project), {
       signal,
       detail: (text) => progress.detail(task, text),
       warn: (text) => progress.warn(task, text),
@@ -88,14 +89,20 @@ function recordCounts(task: Task, result: TaskResult, { root }: Project): TaskRe
   return result;
 }
 
-function withCoverage(
+function withModelResults(
   task: WorkerTask,
   results: readonly TaskResult[],
   whole: Project,
 ): WorkerTask {
-  if (task.kind !== 'sample') return task;
+  if (task.kind !== 'sample' && task.kind !== 'code-mutants') return task;
+  const setOrders = Object.fromEntries(
+    results.flatMap(({ models, findings }) =>
+      models.map(({ name }) => [name, orderForMutants(findings?.gaps)]),
+    ),
+  );
+  if (task.kind === 'code-mutants') return { ...task, setOrders };
   const project = { ...whole, models: task.models, races: [], clusters: [] };
-  return { ...task, code: judgeRunCode({ project, results, tier: 'long' }).code };
+  return { ...task, setOrders, code: judgeRunCode({ project, results, tier: 'long' }).code };
 }
 
 function resultIfModelFailed(task: Task, results: readonly TaskResult[]): TaskResult | undefined {

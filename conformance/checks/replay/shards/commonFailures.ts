@@ -59,13 +59,14 @@ async function findRecurrence(
 
 /** This decides a verdict, so it ignores no difference, not even one that looks like an id. */
 export async function allRecur(
-  failures: readonly ReplayFailure[],
-  repeated: readonly ReplayFailure[],
+  original: ShardResult,
+  repeated: ShardResult,
   runCase: RunCase | undefined,
 ): Promise<boolean> {
-  for (const failure of failures)
-    if (!(await findRecurrence(failure, repeated, runCase, haveSameOutcome))) return false;
-  return failures.length > 0;
+  const others = failuresIn(repeated);
+  for (const failure of failuresIn(original))
+    if (!(await findRecurrence(failure, others, runCase, haveSameOutcome))) return false;
+  return true;
 }
 
 /** Marks the files of a run in the former order, for a model in which that is the sorted one too. */

@@ -4,26 +4,24 @@
  *
  * Invariants:
  * - The first run is that of 0.5.0, and nothing precedes it. If it passes, nothing follows it.
- * - Its failures are set aside only if each recurs, in the same steps with the same values, after a run
- *   with sorted sets has passed. In any doubt they stand, as they did in 0.5.0.
- * - That pass is provisional. The result comes from a last run, which has one order for all shards.
+ * - Its failures are set aside only if each recurs, in the same steps with the same values, and the code
+ *   passes with sorted sets after it has been loaded anew. Otherwise they stand, as they did in 0.5.0.
+ *   Runs in one thread share the state of the code's modules, so they prove nothing about the order.
  * - If code fails in both orders, it is reported with failures that the former order has.
  */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { BindingError } from '../../../project/binding/binding.ts';
-import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import type { RunCase } from '../failingCase.ts';
 import { isClean } from '../strategyResult.ts';
 import type { SetOrder } from '../valueOrder.ts';
 import type { ReplaySettings, ShardJob } from './shard.ts';
-import { failuresIn, hasShardFailed, type ShardResult } from './shardResult.ts';
+import { hasShardFailed, type ShardResult } from './shardResult.ts';
 
-/** The options of a shard that a repetition must reset or omit. */
+/** The options of a shard that concern its repetitions. */
 export interface RepeatedOptions {
   readonly signal: AbortSignal;
   readonly onInterim?: ((result: ShardResult) => void) | undefined;
-  /** Receives each failure as it is found. Shrinking may turn it into another. */
-  readonly onFailure?: ((failure: ReplayFailure) => void) | undefined;
+  readonly canReload?: boolean;
   readonly part?: { readonly offered?: Uint8Array | undefined } | undefined;
 }
 
@@ -38,7 +36,7 @@ export const formerOrderWarning = (circumstances: string): string =>
   `sets arrived in their order of 0.5.0, ${circumstances}: if the binding relies on their being sorted, set strict: '0.6' in the config`;
 
 const sortedFailureWarning =
-  'sets arrived sorted, and the code also fails in their order of 0.5.0, though not alike';
+  'sets arrived sorted, because the code had failed in their order of 0.5.0';
 
 export const withSettings = (job: ShardJob, changes: Partial<ReplaySettings>): ShardJob => ({
   ...job,
@@ -88,8 +86,10 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
 ): Promise<ShardResult> {
   const { presumptions, chosenOrder, firstFailureOnly } = job.settings;
   if (presumptions?.valueOrder !== 'either') return run(job, options);
-  if (chosenOrder !== undefined)
-    return failedIn(chosenOrder, await run(inOrder(job, chosenOrder), options));
+  if (chosenOrder !== undefined) {
+    const result = await run(inOrder(job, chosenOrder), options);
+    return hasShardFailed(result) ? failedIn(chosenOrder, result) : result;
+  }
 
   const offeredBefore = options.part?.offered?.slice() ?? [];
   let hasTwoOrders: boolean | undefined;
@@ -102,12 +102,8 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
           formerOrderWarning('and the comparison with sorted sets did not finish'),
         )
       : result;
-  const found: ReplayFailure[] = [];
-  const unsettledRun = run(job, {
-    ...options,
-    onInterim: (interim) => options.onInterim?.(uncompared(interim)),
-    onFailure: (failure) => found.push(failure),
-  });
+  const onInterim = (interim: ShardResult): void => options.onInterim?.(uncompared(interim));
+  const unsettledRun = run(job, { ...options, onInterim });
   const first = await unsettledRun.catch(ignoreFailedStart);
   if (first !== undefined && !hasShardFailed(first)) return first;
 
@@ -118,14 +114,10 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   const former = await formerRun.catch(ignoreFailedStart);
   const standingWith = async (circumstances: string): Promise<ShardResult> =>
     withWarning(await formerRun, formerOrderWarning(circumstances));
-  const repeat = (
-    repeatedJob: ShardJob,
-    onFailure?: RepeatedOptions['onFailure'],
-  ): Promise<ShardResult | undefined> => {
+  const repeat = (repeatedJob: ShardJob): Promise<ShardResult | undefined> => {
     options.part?.offered?.set(offeredBefore);
     // If the thread is lost meanwhile, the first failure stands.
-    const laterOptions = { ...options, onInterim: undefined, onFailure };
-    return run(repeatedJob, laterOptions).then(settle, ignoreFailedStart);
+    return run(repeatedJob, { ...options, onInterim: undefined }).then(settle, ignoreFailedStart);
   };
 
   const sorted = await repeat(inOrder(job, 'sorted'));
@@ -141,39 +133,34 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   }
   if (!isPass(sorted, options)) return formerRun.then(uncompared);
 
-  const foundAgain: ReplayFailure[] = [];
-  const again = await repeat(job, (failure) => foundAgain.push(failure));
-  const isDueToOrder =
-    (again === undefined || hasShardFailed(again)) &&
-    (await allRecur(
-      [...found, ...(former ? failuresIn(former) : [])],
-      [...foundAgain, ...(again ? failuresIn(again) : [])],
-      casesOf(job, options),
-    ));
+  const again = await repeat(job);
+  const isRepeatable =
+    former === undefined || again === undefined
+      ? former === again
+      : await allRecur(former, again, casesOf(job, options));
   if (options.signal.aborted) return formerRun.then(uncompared);
-  if (isDueToOrder) return { ...sorted, needsSortedOrder: true };
   if (again !== undefined && !hasShardFailed(again)) return formerRun;
-  return standingWith('and the code then passed with sorted sets, but not every failure recurred');
+  if (!isRepeatable)
+    return standingWith(
+      'and the code then passed with sorted sets, but not every failure recurred',
+    );
+  if (options.canReload === true) return { ...sorted, needsSortedOrder: true };
+  return standingWith('and the code then passed with sorted sets');
 }
 
 /**
  * Repeats all jobs with sorted sets if one needs them, because code that passes each job in one order
- * or the other may still fail in both. If it can, `runAll` must load the code anew, because a failed run
- * may have used up a bug that occurs once per process.
+ * or the other may still fail in both. `runAnew` must load the code again.
  */
-export async function runInCommonOrder(
+export async function confirmSortedOrder(
   jobs: readonly ShardJob[],
-  runAll: (jobs: readonly ShardJob[]) => Promise<ShardResult[]>,
+  results: ShardResult[],
+  runAnew: (jobs: readonly ShardJob[]) => Promise<ShardResult[]>,
 ): Promise<ShardResult[]> {
-  const results = await runAll(jobs);
   if (!results.some(({ needsSortedOrder }) => needsSortedOrder) || results.some(hasShardFailed))
     return results;
-  const confirmed = await runAll(jobs.map((job) => withSettings(job, { chosenOrder: 'sorted' })));
+  const confirmed = await runAnew(jobs.map((job) => withSettings(job, { chosenOrder: 'sorted' })));
   if (confirmed.some(hasShardFailed))
     return confirmed.map((each) => withWarning(each, sortedFailureWarning));
-  return confirmed.map((each) => ({
-    ...each,
-    gaps: [...each.gaps, orderGap()],
-    needsSortedOrder: true,
-  }));
+  return confirmed.map((each) => ({ ...each, gaps: [...each.gaps, orderGap()] }));
 }

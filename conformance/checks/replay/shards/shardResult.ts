@@ -38,7 +38,7 @@ export interface ShardResult extends ShardFacts {
   readonly failedCalls?: StepsByAction | undefined;
   /** The order in which sets arrived, if the project presumes none. Default: the former one. */
   readonly orderOfFailure?: SetOrder;
-  /** Set if the code has passed with sorted sets, and fails in their former order. */
+  /** The code fails in the former order of sets. This pass with sorted ones awaits `confirmSortedOrder`. */
   readonly needsSortedOrder?: true;
   /** How the binding's `close` failed, if it did. */
   readonly closeProblem?: string | undefined;

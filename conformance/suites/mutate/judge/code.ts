@@ -7,7 +7,6 @@
  *   code is much faster. A timeout while a survivor is being classified is an error.
  * - Nothing counts as a kill unless an unchanged copy of the code passes.
  */
-import type { SetOrder } from '../../../checks/replay/valueOrder.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { encodeGraph } from '../../../tla/graph/saved/savedGraph.ts';
 import { ThreadEnded, resolveWorkerPath, WorkerPool } from '../../../project/tasks/workerPool.ts';
@@ -115,29 +114,16 @@ export class CodeJudge {
   /**
    * Throws unless an unchanged copy of the code passes. Mutants run in a copy that contains only
    * the imported files, so code that reads other files can fail there, and every mutant would then
-   * seem killed. Returns the `chosenOrder` for mutants, and a `pairsMax` far above the copy's own count.
+   * seem killed. Returns the `pairsMax` for mutants, which is far above the copy's own count.
    */
-  async assertCopyPasses(
-    job: Omit<CodeJob, 'mutant'>,
-    signal: AbortSignal,
-  ): Promise<Required<Pick<CodeTarget, 'pairsMax' | 'chosenOrder'>>> {
-    const { verdict, reason, pairs = 0, neededOrder } = await this.judge(job, signal);
-    if (verdict !== 'killed' && verdict !== 'invalid')
-      return { pairsMax: pairsFactor * pairs + pairsMargin, chosenOrder: neededOrder };
+  async assertCopyPasses(job: Omit<CodeJob, 'mutant'>, signal: AbortSignal): Promise<number> {
+    const { verdict, reason, pairs = 0 } = await this.judge(job, signal);
+    if (verdict !== 'killed' && verdict !== 'invalid') return pairsFactor * pairs + pairsMargin;
     throw new UsageError(
       'not-conforming',
       `a copy of the code fails without any mutant: ${firstLine(reason)}`,
       'Mutants run in a copy of what the binding imports: import the files that the code reads.',
     );
-  }
-
-  /**
-   * The order of sets for the mutants of a copy that need not be shown to pass. It is the former one,
-   * as in 0.5.0, unless the copy passes within the time limit, and only with sorted sets.
-   */
-  async orderForMutants(job: Omit<CodeJob, 'mutant'>, signal: AbortSignal): Promise<SetOrder> {
-    const { neededOrder = 'former' } = await this.judge(job, signal, 0);
-    return neededOrder;
   }
 
   close(): Promise<void> {

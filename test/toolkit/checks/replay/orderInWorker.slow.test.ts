@@ -28,6 +28,7 @@ const bindings = {
     actions: { Route({ first }, { r }) { ${statement}; return { first, target: r }; } },`,
   running: (statement: string) => `
     overlap: false,
+    subjects: 2,
     start: ({ Regions }) => ({ first: [...Regions][0], target: 'west' }),
     observe: ({ target }) => ({ target }),
     actions: { Route(state, { r }) { const { first } = state; ${statement}; state.target = r; } },`,
@@ -36,12 +37,12 @@ const bindings = {
 const throwUnless = (region: string) => `if (first !== '${region}') throw new Error('no way')`;
 const throwUnlessSorted = throwUnless('central');
 
-async function replayWith(fields: string, timeoutMs = 60_000) {
+async function replayWith(fields: string, changes: object = {}) {
   const tree = new SourceTree({
     ...model,
     'binding.js': `export default { name: 'route', spec: 'Route.tla', model: 'Route.cfg', ${fields} };`,
   });
-  const options = { checker: 'engine', gaps: { strict: false }, steps: 50, timeoutMs } as const;
+  const options = { checker: 'engine', gaps: { strict: false }, steps: 50, ...changes } as const;
   return (await replayBinding(tree.path('binding.js'), options)).report;
 }
 
@@ -93,6 +94,46 @@ describe.each(Object.entries(bindings))('%s code', (_, bindingWith) => {
   });
 });
 
+describe('running code', () => {
+  const inTwoShards = { mode: 'tours', parallel: 2 };
+  const inDifferentOrders = "if ((r === 'east') === (first === 'west')) throw new Error('no way')";
+
+  it('passes if `start` throws only in the former order', async () => {
+    const start = `start({ Regions }) { const [first] = Regions; ${throwUnlessSorted}; return { target: 'west' }; }`;
+    expect((await replayWith(`${bindings.running('')} ${start}`)).verdict).toBe('ok');
+  });
+
+  it('passes if only one step needs sorted sets', async () => {
+    const statement = `if (r === 'east') { ${throwUnlessSorted} }`;
+    expect((await replayWith(bindings.running(statement), inTwoShards)).verdict).toBe('ok');
+  });
+
+  it('fails if its steps need different orders', async () => {
+    const { verdict } = await replayWith(bindings.running(inDifferentOrders), inTwoShards);
+    expect(verdict).toBe('violation');
+  });
+
+  it('passes a saved failure and a trace in different orders, but not both together', async () => {
+    const traceTo = (target: string) => ({
+      vars: ['target'],
+      states: [{ target: 'west' }, { '#meta': { action: 'Route', args: { r: target } }, target }],
+    });
+    const tree = new SourceTree({
+      'east.itf.json': traceTo('east'),
+      'central.itf.json': traceTo('central'),
+    });
+    const { failures } = await replayWith(bindings.running("throw new Error('a typing error')"), {
+      traces: [tree.path('east.itf.json')],
+      save: tree.path('saved'),
+    });
+    const traces = [failures[0]!.saved!, tree.path('central.itf.json')];
+    const verdictOn = async (some: string[]) =>
+      (await replayWith(bindings.running(inDifferentOrders), { traces: some })).verdict;
+    for (const trace of traces) expect(await verdictOn([trace])).toBe('ok');
+    expect(await verdictOn(traces)).toBe('violation');
+  });
+});
+
 const routeBinding = `import { route } from './route.js';
   export default {
     name: 'route',
@@ -126,6 +167,7 @@ describe.skipIf(!hasJava)('mutants', () => {
   it.each([
     { first: 'regions.toSorted()[0]', verdict: 'killed' },
     { first: 'regions.slice()[0]', verdict: 'survived' },
+    { first: "regions[0] === 'west' ? Promise.reject(0) : regions[0]", verdict: 'survived' },
   ])(
     'that are seeded in code with $first have the verdict $verdict',
     async ({ first, verdict }) => {
@@ -142,7 +184,7 @@ describe.skipIf(!hasJava)('mutants', () => {
           { id: 'unsorted', title: 'no sorting', ...patch, killedBy: 'Route', control: 'Route' },
         ],
         'route.js': `export const route = ({ regions }, { r }) =>
-        ({ regions, target: ${first} === 'central' ? r : 'north' });`,
+        ({ regions, target: (${first}) === 'central' ? r : 'north' });`,
         'binding.js': routeBinding,
       });
       onTestFinished(() => project.remove());
@@ -156,7 +198,9 @@ describe.skipIf(!hasJava)('mutants', () => {
 
 it('says so if the run with sorted sets does not finish', async () => {
   const statement = `${throwUnlessSorted}; ${blockForever}`;
-  const { verdict, warnings } = await replayWith(bindings.running(statement), 10_000);
+  const { verdict, warnings } = await replayWith(bindings.running(statement), {
+    timeoutMs: 10_000,
+  });
   expect(verdict).toBe('violation');
   expect(JSON.stringify(warnings)).toContain('the comparison with sorted sets did not finish');
 });

@@ -341,17 +341,17 @@ describe.each([
     { action: 'West', options: { continue: true } },
     { action: 'Clear', options: {} },
   ])(
-    'passes all that was saved for a bug in $action with $options, once that is fixed',
+    'passes what was saved for a bug in $action with $options once that is fixed, or asks for strict',
     async ({ action, options }) => {
       const tree = new SourceTree(files);
       const broken = throwingIn(action, reliant(tree));
       const traces = await saveFailures(tree, broken, false, options);
       for (const trace of traces) expect((await repeat(broken, [trace])).verdict).toBe('violation');
-      const { verdict, gaps = [] } = await repeat(reliant(tree), traces);
-      expect(verdict).toBe('ok');
-      // A trace that ends with West never clears its target.
-      const needsSortedOrder = !isFormer && action === 'Clear';
-      expect(gaps.some(({ id }) => id === 'order-of-sets')).toBe(needsSortedOrder);
+      const { verdict, warnings } = await repeat(reliant(tree), traces);
+      // A trace that ends with West never clears its target, and a value cannot be loaded anew.
+      const needsStrict = !isFormer && action === 'Clear';
+      expect(verdict).toBe(needsStrict ? 'violation' : 'ok');
+      expect(JSON.stringify(warnings).includes("set strict: '0.6'")).toBe(needsStrict);
     },
   );
 });
@@ -374,21 +374,6 @@ describe('a bug that shows in both orders', () => {
     const traces = await saveFailures(tree, throwingIn('Clear', byConstant(tree, fixed)), false);
     const swallowing = stuckRoute(({ target }) => [target])(tree, 0);
     expect((await repeat(swallowing, traces)).verdict).toBe('violation');
-  });
-
-  it('fails if its files pass only in different orders', async () => {
-    const tree = new SourceTree(files);
-    const broken = throwingIn('Clear', byConstant(tree, fixed));
-    const traces = [];
-    for (const region of ['west', 'central']) {
-      const saved = await saveClearing(tree, broken, false, region);
-      // The files of one graph have the same constants, but the steps of each have other members.
-      const members = { constants: ['"west"', '"east"', '"central"'], steps: [`"${region}"`] };
-      traces.push(editedCopy(tree, saved, { members }, `saved-${region}.itf.json`));
-    }
-    const missingLast = byConstant(tree, 2);
-    for (const trace of traces) expect((await repeat(missingLast, [trace])).verdict).toBe('ok');
-    expect((await repeat(missingLast, traces)).verdict).toBe('violation');
   });
 
   it('is recognized although its message has an id of its own in each run', async () => {

@@ -1,4 +1,4 @@
-/** Tests of the order in which sets reach a binding, for each version of strictness. */
+/** Tests of the order in which sets reach a binding in the caller's thread, for each version of strictness. */
 import { describe, expect, it } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { StrictVersion } from '../../../../conformance/base/verdict/gaps/gapKind.ts';
@@ -60,7 +60,7 @@ async function replayPick(
   );
   return {
     verdict: run.verdict,
-    hasGap: run.findings.gaps.some(({ id }) => id === 'order-of-sets'),
+    isAdvised: run.warnings.some((each) => each.includes('then passed with sorted sets')),
   };
 }
 
@@ -70,13 +70,13 @@ describe.each(['constant', 'argument'] as const)(
     const pick = (sets: Sets) => [...sets[kind]][0]!;
 
     it.each([
-      { strict: '0.6', name: 'a', verdict: 'ok', hasGap: false },
-      { strict: '0.6', name: 'b', verdict: 'violation', hasGap: false },
-      { strict: '0.5', name: 'a', verdict: 'violation', hasGap: false },
-      { strict: '0.5', name: 'b', verdict: 'ok', hasGap: false },
-      { strict: undefined, name: 'a', verdict: 'ok', hasGap: true },
-      { strict: undefined, name: 'b', verdict: 'ok', hasGap: false },
-      { strict: undefined, name: 'c', verdict: 'violation', hasGap: false },
+      { strict: '0.6', name: 'a', verdict: 'ok', isAdvised: false },
+      { strict: '0.6', name: 'b', verdict: 'violation', isAdvised: false },
+      { strict: '0.5', name: 'a', verdict: 'violation', isAdvised: false },
+      { strict: '0.5', name: 'b', verdict: 'ok', isAdvised: false },
+      { strict: undefined, name: 'a', verdict: 'violation', isAdvised: true },
+      { strict: undefined, name: 'b', verdict: 'ok', isAdvised: false },
+      { strict: undefined, name: 'c', verdict: 'violation', isAdvised: false },
     ] as const)(
       'gets $verdict for $name under strict: $strict',
       async ({ strict, name, ...expected }) => {
@@ -100,7 +100,7 @@ it('does not blame the order for a failure that does not recur', async () => {
   const wrongAtFirst = () => ((calls += 1) === 1 ? 'c' : 'a');
   expect(await replayPick('a', undefined, wrongAtFirst)).toEqual({
     verdict: 'violation',
-    hasGap: false,
+    isAdvised: false,
   });
 });
 
@@ -163,8 +163,8 @@ describe('running code without strict', () => {
     );
   }
 
-  it.each(['a', 'b'])('passes if `start` throws unless %s comes first', async (leader) => {
-    expect((await replayDesks(() => 'b', { leader })).verdict).toBe('ok');
+  it('keeps its pass if `start` throws only in sorted order', async () => {
+    expect((await replayDesks(() => 'b', { leader: 'b' })).verdict).toBe('ok');
   });
 
   it('is an error if `start` throws in both orders', async () => {
@@ -174,10 +174,6 @@ describe('running code without strict', () => {
   const needsBothOrders = ({ desk, first }: Desk) => ((desk === 1) === (first === 'a') ? 'b' : 'c');
 
   describe.each(['a', 'b'])('that relies on %s coming first', (picked) => {
-    it('passes', async () => {
-      expect((await replayDesks(({ first }) => first, { picked })).verdict).toBe('ok');
-    });
-
     it('fails if the same action takes a wrong step once', async () => {
       let calls = 0;
       const wrongAtFirst = ({ first }: Desk) => ((calls += 1) === 1 ? 'c' : first);
@@ -197,11 +193,6 @@ describe('running code without strict', () => {
       expect((await replayDesks(coldAtFirst, { picked })).verdict).toBe('violation');
     });
 
-    it('passes if only one shard needs that order', async () => {
-      const pick = ({ desk, first }: Desk) => (desk === 1 ? first : picked);
-      expect((await replayDesks(pick, { picked, parallel: 2 })).verdict).toBe('ok');
-    });
-
     it('reports its bug if `start` throws in the other order', async () => {
       const { failures } = await replayDesks(() => 'c', { leader: picked });
       expect(failures[0]).toMatchObject({ kind: 'forbidden', action: 'Pick' });
@@ -215,6 +206,12 @@ describe('running code without strict', () => {
       return first;
     };
     expect((await replayDesks(withRequestId)).verdict).toBe('ok');
+  });
+
+  it.each([3, 4, 5])('fails if one instance in %i has a bug, in whichever runs', async (period) => {
+    let calls = 0;
+    const roundRobin = () => (calls++ % period === 0 ? 'c' : 'b');
+    expect((await replayDesks(roundRobin)).verdict).toBe('violation');
   });
 
   it('fails if its shards pass in different orders', async () => {

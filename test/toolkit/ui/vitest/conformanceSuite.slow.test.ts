@@ -241,7 +241,7 @@ describe('bisimPlugin', () => {
 });
 
 describe.skipIf(!hasJava)('a suite in a project without strict', () => {
-  it('fails if its paths pass in different orders of sets', { tags: 'full' }, async () => {
+  it('fails, with advice, if a path passes only with sorted sets', { tags: 'full' }, async () => {
     // The initial state has 2, so the set {1, 2} began with it up to 0.5.0.
     write(
       'specs/Pick.tla',
@@ -281,6 +281,8 @@ conformanceSuite(binding, { mode: 'tours' });
     child.stdout?.resume();
     await new Promise((resolve) => child.once('close', resolve));
     rmSync(path('test/order.test.ts'));
-    expect(output).toContain('sorted sets, which another test needs');
+    expect(output).toContain(
+      "then passed with sorted sets: if the binding relies on their being sorted, set strict: '0.6'",
+    );
   });
 });
