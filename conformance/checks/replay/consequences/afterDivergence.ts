@@ -37,11 +37,11 @@ export async function withConsequences(
     kinds.some((kind) => divergences.includes(kind)) &&
     !kinds.some((kind) => brokenContracts.includes(kind));
   if (!isWanted || isMutant || !hasDiverged || isRunning(binding)) return result;
-  if (controls.signal.aborted) return result;
+  if (controls.signal.aborted || result.mayBeDueToOrder === true) return result;
   onInterim?.({ ...result, consequences: abandoned('the code blocked or ended its thread') });
   try {
     const { searchConsequences } = await import('./searchConsequences.ts');
-    const failedJob = result.orderOfFailure === 'sorted' ? inOrder(job, 'sorted') : job;
+    const failedJob = result.orderOfFailure ? inOrder(job, result.orderOfFailure) : job;
     return { ...result, consequences: await searchConsequences(failedJob, binding, controls) };
   } catch (error) {
     return { ...result, consequences: abandoned(errorOf(error).message) };

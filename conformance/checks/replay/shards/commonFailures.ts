@@ -58,7 +58,7 @@ async function findRecurrence(
 }
 
 /** This decides a verdict, so it ignores no difference, not even one that looks like an id. */
-export async function allRecur(
+export async function allRecurExactly(
   original: ShardResult,
   repeated: ShardResult,
   runCase: RunCase | undefined,

@@ -12,16 +12,21 @@
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { BindingError } from '../../../project/binding/binding.ts';
 import type { RunCase } from '../failingCase.ts';
-import { isClean } from '../strategyResult.ts';
+import { errorOf } from '../thrownError.ts';
 import type { SetOrder } from '../valueOrder.ts';
 import type { ReplaySettings, ShardJob } from './shard.ts';
-import { hasShardFailed, type ShardResult } from './shardResult.ts';
+import {
+  hasShardFailed,
+  isShardClean,
+  mayAllBeDueToOrder,
+  type ShardResult,
+} from './shardResult.ts';
 
 /** The options of a shard that concern its repetitions. */
 export interface RepeatedOptions {
   readonly signal: AbortSignal;
   readonly onInterim?: ((result: ShardResult) => void) | undefined;
-  readonly canReload?: boolean;
+  readonly canConfirm?: boolean;
   readonly part?: { readonly offered?: Uint8Array | undefined } | undefined;
 }
 
@@ -33,10 +38,13 @@ const orderGap = (): Gap =>
 
 /** A warning for a failure that may be due to the former order. */
 export const formerOrderWarning = (circumstances: string): string =>
-  `sets arrived in their order of 0.5.0, ${circumstances}: if the binding relies on their being sorted, set strict: '0.6' in the config`;
+  `sets arrived in their order of 0.5.0, ${circumstances}: if the binding relies on their being sorted, set gaps.strict to '0.6' in the config`;
 
 const sortedFailureWarning =
   'sets arrived sorted, because the code had failed in their order of 0.5.0';
+
+const unconfirmedWarning =
+  'a further run with sorted sets did not pass, after the code had been loaded anew';
 
 export const withSettings = (job: ShardJob, changes: Partial<ReplaySettings>): ShardJob => ({
   ...job,
@@ -51,7 +59,7 @@ export const withWarning = (result: ShardResult, warning: string): ShardResult =
   warnings: [...result.warnings, warning],
 });
 
-const failedIn = (orderOfFailure: SetOrder, result: ShardResult): ShardResult => ({
+export const failedIn = (orderOfFailure: SetOrder, result: ShardResult): ShardResult => ({
   ...result,
   orderOfFailure,
 });
@@ -77,7 +85,7 @@ export interface Runs<Options> {
 }
 
 export const isPass = (result: ShardResult, { signal }: RepeatedOptions): boolean =>
-  !hasShardFailed(result) && result.strategies.every(isClean) && !signal.aborted;
+  isShardClean(result) && !signal.aborted;
 
 export async function runInEitherOrder<Options extends RepeatedOptions>(
   job: ShardJob,
@@ -107,13 +115,20 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   const first = await unsettledRun.catch(ignoreFailedStart);
   if (first !== undefined && !hasShardFailed(first)) return first;
 
-  const { allRecur, inBothOrders, withCommonFailures } = await import('./commonFailures.ts');
+  const { allRecurExactly, inBothOrders, withCommonFailures } = await import('./commonFailures.ts');
   if (!needsSecondRun())
     return job.graph === undefined ? unsettledRun : unsettledRun.then(inBothOrders);
   const formerRun = unsettledRun.then(settle);
   const former = await formerRun.catch(ignoreFailedStart);
-  const standingWith = async (circumstances: string): Promise<ShardResult> =>
-    withWarning(await formerRun, formerOrderWarning(circumstances));
+  const standingWith = (circumstances: string): Promise<ShardResult> => {
+    const warning = formerOrderWarning(circumstances);
+    return formerRun.then(
+      (result) => withWarning(result, warning),
+      ({ code, message, next }: BindingError) => {
+        throw new BindingError(code, `${message}\n${warning}`, next);
+      },
+    );
+  };
   const repeat = (repeatedJob: ShardJob): Promise<ShardResult | undefined> => {
     options.part?.offered?.set(offeredBefore);
     // If the thread is lost meanwhile, the first failure stands.
@@ -137,30 +152,39 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   const isRepeatable =
     former === undefined || again === undefined
       ? former === again
-      : await allRecur(former, again, casesOf(job, options));
+      : await allRecurExactly(former, again, casesOf(job, options));
   if (options.signal.aborted) return formerRun.then(uncompared);
   if (again !== undefined && !hasShardFailed(again)) return formerRun;
   if (!isRepeatable)
     return standingWith(
       'and the code then passed with sorted sets, but not every failure recurred',
     );
-  if (options.canReload === true) return { ...sorted, needsSortedOrder: true };
-  return standingWith('and the code then passed with sorted sets');
+  const standing = (): Promise<ShardResult> =>
+    standingWith('and the code then passed with sorted sets');
+  if (options.canConfirm !== true) return standing();
+  // An error of `start` would end the whole replay.
+  return { ...(former === undefined ? sorted : await standing()), mayBeDueToOrder: true };
 }
 
 /**
- * Repeats all jobs with sorted sets if one needs them, because code that passes each job in one order
- * or the other may still fail in both. `runAnew` must load the code again.
+ * Replaces results whose failures may all be due to the order, if every job passes with sorted sets.
+ * Code that passes each job in one order or the other may still fail in both. `runAnew` must load the
+ * code again.
  */
 export async function confirmSortedOrder(
   jobs: readonly ShardJob[],
   results: ShardResult[],
   runAnew: (jobs: readonly ShardJob[]) => Promise<ShardResult[]>,
 ): Promise<ShardResult[]> {
-  if (!results.some(({ needsSortedOrder }) => needsSortedOrder) || results.some(hasShardFailed))
-    return results;
-  const confirmed = await runAnew(jobs.map((job) => withSettings(job, { chosenOrder: 'sorted' })));
-  if (confirmed.some(hasShardFailed))
-    return confirmed.map((each) => withWarning(each, sortedFailureWarning));
-  return confirmed.map((each) => ({ ...each, gaps: [...each.gaps, orderGap()] }));
+  if (!mayAllBeDueToOrder(results)) return results;
+  const run = runAnew(jobs.map((job) => withSettings(job, { chosenOrder: 'sorted' })));
+  let warning = unconfirmedWarning;
+  const confirmed = await run.catch((error: unknown) => {
+    warning += `: ${errorOf(error).message}`;
+    return undefined;
+  });
+  if (confirmed?.every(isShardClean) === true)
+    return confirmed.map((each) => ({ ...each, gaps: [...each.gaps, orderGap()] }));
+  if (results.some(hasShardFailed)) return results.map((each) => withWarning(each, warning));
+  return (await run).map((each) => withWarning(each, sortedFailureWarning));
 }

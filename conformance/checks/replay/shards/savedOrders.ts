@@ -8,6 +8,7 @@ import { groupBy } from '../../../base/collections/groupBy.ts';
 import { hasNeverStarted } from '../bindingMistakes.ts';
 import { presumedOrder, savedOrderOf, type SavedOrder, type SetOrder } from '../valueOrder.ts';
 import {
+  failedIn,
   formerOrderWarning,
   ignoreFailedStart,
   inOrder,
@@ -39,7 +40,7 @@ interface Group {
 const dueToOrderWarnings: Record<SetOrder, string> = {
   former: formerOrderWarning('in which this failure was saved'),
   sorted:
-    "sets arrived sorted, as they did when this failure was saved: if the binding relies on their order of 0.5.0, set strict: '0.5' in the config",
+    "sets arrived sorted, as they did when this failure was saved: if the binding relies on their order of 0.5.0, set gaps.strict to '0.5' in the config",
 };
 
 const overruledWarning =
@@ -94,7 +95,7 @@ async function runGroup<Options extends RepeatedOptions>(
 
   const result = await runs.inOneOrder(inOrder(job, order), options);
   if (!hasShardFailed(result) || !mayHaveTwoOrders(job)) return result;
-  const failed = { ...(await runs.settle(result)), orderOfFailure: order };
+  const failed = failedIn(order, await runs.settle(result));
   // This run decides only whether to give advice. If the thread is lost in it, the failure stands.
   const laterOptions = { ...options, onInterim: undefined };
   const otherJob = inOrder(withSettings(job, untilFailure), opposite(order));

@@ -20,6 +20,7 @@ import { mergeConduct, type Conduct } from '../running/conduct.ts';
 import {
   failureCountsOf,
   hasFailed,
+  isClean,
   type Liveness,
   type ResultOfType,
   type StrategyFindings,
@@ -38,8 +39,8 @@ export interface ShardResult extends ShardFacts {
   readonly failedCalls?: StepsByAction | undefined;
   /** The order in which sets arrived, if the project presumes none. Default: the former one. */
   readonly orderOfFailure?: SetOrder;
-  /** The code fails in the former order of sets. This pass with sorted ones awaits `confirmSortedOrder`. */
-  readonly needsSortedOrder?: true;
+  /** Its failures recur in the former order, and a run with sorted sets has passed in the same thread. */
+  readonly mayBeDueToOrder?: boolean;
   /** How the binding's `close` failed, if it did. */
   readonly closeProblem?: string | undefined;
 }
@@ -79,7 +80,8 @@ export function withUncaught(
   result: ShardResult,
   failures: readonly ReplayFailure[] = [],
 ): ShardResult {
-  return { ...result, uncaught: [...result.uncaught, ...failures] };
+  if (failures.length === 0) return result;
+  return { ...result, uncaught: [...result.uncaught, ...failures], mayBeDueToOrder: false };
 }
 
 /** The result of one thread that has done its work in two runs. */
@@ -94,6 +96,7 @@ export function joinRuns(first: ShardResult, second: ShardResult): ShardResult {
     warnings: [...first.warnings, ...second.warnings],
     reachedGoals: [...first.reachedGoals, ...second.reachedGoals],
     timedOut: first.timedOut || second.timedOut,
+    mayBeDueToOrder: mayAllBeDueToOrder([first, second]),
     seconds: first.seconds + second.seconds,
     conduct: mergeConduct([first, second].flatMap(({ conduct }) => conduct ?? [])),
   };
@@ -116,6 +119,16 @@ export function mapFailures(
 
 export function hasShardFailed({ strategies, uncaught }: ShardResult): boolean {
   return uncaught.length > 0 || strategies.some(hasFailed);
+}
+
+export function isShardClean(result: ShardResult): boolean {
+  return !hasShardFailed(result) && result.strategies.every(isClean);
+}
+
+/** Whether the former order of sets may explain all that went wrong, and something did. */
+export function mayAllBeDueToOrder(results: readonly ShardResult[]): boolean {
+  const others = results.filter(({ mayBeDueToOrder }) => mayBeDueToOrder !== true);
+  return others.length < results.length && !others.some(hasShardFailed);
 }
 
 /** The sums of the fields of `StrategyCoverage`, which describes them. */

@@ -1,7 +1,7 @@
 /** A known bug is recognized only with sets in the order in which it was saved. */
 import { gap } from '../../../base/verdict/findings.ts';
 import type { CodeBinding } from '../driver.ts';
-import { inOrder } from '../shards/eitherOrder.ts';
+import { failedIn, inOrder } from '../shards/eitherOrder.ts';
 import type { ShardJob } from '../shards/shard.ts';
 import type { ShardResult } from '../shards/shardResult.ts';
 import { readWaivers } from './readWaivers.ts';
@@ -19,10 +19,7 @@ export async function runInWaivedOrder(
   const result = await run(inOrder(job, 'sorted'));
   const text = 'a known bug was saved with sorted sets, so the code got that order';
   const next =
-    "Set strict: '0.6' in the config to keep the order, or strict: '0.5' and save the failure again.";
-  return {
-    ...result,
-    gaps: [...result.gaps, gap('order-of-sets', text, { next })],
-    orderOfFailure: 'sorted',
-  };
+    "Set gaps.strict to '0.6' in the config to keep the order, or to '0.5' and save the failure again.";
+  const gaps = [...result.gaps, gap('order-of-sets', text, { next })];
+  return failedIn('sorted', { ...result, gaps });
 }

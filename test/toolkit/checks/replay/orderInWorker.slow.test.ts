@@ -82,7 +82,7 @@ describe.each(Object.entries(bindings))('%s code', (_, bindingWith) => {
     const statement = `const isCold = ${isCold}; ${throwUnlessSorted}; if (isCold) r = 'north'`;
     const { verdict, warnings } = await replayWith(bindingWith(statement));
     expect(verdict).toBe('violation');
-    expect(JSON.stringify(warnings)).toContain('sets arrived sorted');
+    expect(JSON.stringify(warnings)).toContain('after the code had been loaded anew');
   });
 
   it.each([
@@ -109,7 +109,36 @@ describe('running code', () => {
   });
 
   it('fails if its steps need different orders', async () => {
-    const { verdict } = await replayWith(bindings.running(inDifferentOrders), inTwoShards);
+    const { failures } = await replayWith(bindings.running(inDifferentOrders), inTwoShards);
+    expect(failures[0]?.args).toEqual([{ name: 'r', value: '"east"' }]);
+  });
+
+  it('keeps its failure if other machines run the other shards', async () => {
+    const options = { mode: 'tours', shard: { index: 0, count: 2 } };
+    const { verdict } = await replayWith(bindings.running(throwUnlessSorted), options);
+    expect(verdict).toBe('violation');
+  });
+
+  const closeAfter = (condition: string) =>
+    `close() { if (${condition}) throw new Error('a leak'); }`;
+
+  it('passes if `close` throws only after a run in the former order', async () => {
+    const actions = bindings.running(
+      `globalThis.hasLeak ||= first === 'west'; ${throwUnlessSorted}`,
+    );
+    expect((await replayWith(`${actions} ${closeAfter('globalThis.hasLeak')}`)).verdict).toBe('ok');
+  });
+
+  it('keeps its failure if `close` always throws', async () => {
+    const { verdict } = await replayWith(
+      `${bindings.running(throwUnlessSorted)} ${closeAfter('true')}`,
+    );
+    expect(verdict).toBe('violation');
+  });
+
+  it('keeps its failure if it blocks once it has been loaded anew', async () => {
+    const statement = `globalThis.initial ??= first; ${throwUnlessSorted}; if (globalThis.initial === first) { ${blockForever} }`;
+    const { verdict } = await replayWith(bindings.running(statement), { timeoutMs: 10_000 });
     expect(verdict).toBe('violation');
   });
 

@@ -211,7 +211,7 @@ describe.each([
     const tree = new SourceTree(files);
     const broken = skippingDrain(tree, 0);
     const { warnings } = await repeat(broken, [await saveFailure(tree, broken, strict)]);
-    expect(JSON.stringify(warnings)).toContain(`set strict: '${other}'`);
+    expect(JSON.stringify(warnings)).toContain(`set gaps.strict to '${other}'`);
   });
 
   it('keeps its order beside a trace of the other one', async () => {
@@ -351,7 +351,7 @@ describe.each([
       // A trace that ends with West never clears its target, and a value cannot be loaded anew.
       const needsStrict = !isFormer && action === 'Clear';
       expect(verdict).toBe(needsStrict ? 'violation' : 'ok');
-      expect(JSON.stringify(warnings).includes("set strict: '0.6'")).toBe(needsStrict);
+      expect(JSON.stringify(warnings).includes("set gaps.strict to '0.6'")).toBe(needsStrict);
     },
   );
 });
@@ -417,7 +417,7 @@ describe('a binding that clears "west" only in the former order', () => {
     const tree = new SourceTree(files);
     const { verdict, warnings } = await repeat(reliant(tree), [await saveHidden(tree, '0.6')]);
     expect(verdict).toBe('violation');
-    expect(JSON.stringify(warnings)).toContain("set strict: '0.5'");
+    expect(JSON.stringify(warnings)).toContain("set gaps.strict to '0.5'");
   });
 
   it('passes traces of both orders together, if it passes each', async () => {

@@ -167,6 +167,10 @@ describe('running code without strict', () => {
     expect((await replayDesks(() => 'b', { leader: 'b' })).verdict).toBe('ok');
   });
 
+  it('is an error with advice if `start` throws only in the former order', async () => {
+    await expect(replayDesks(() => 'b', { leader: 'a' })).rejects.toThrow("gaps.strict to '0.6'");
+  });
+
   it('is an error if `start` throws in both orders', async () => {
     await expect(replayDesks(() => 'b', { leader: 'c' })).rejects.toThrow('no such leader');
   });
@@ -179,7 +183,7 @@ describe('running code without strict', () => {
       const wrongAtFirst = ({ first }: Desk) => ((calls += 1) === 1 ? 'c' : first);
       const { verdict, warnings } = await replayDesks(wrongAtFirst, { picked });
       expect(verdict).toBe('violation');
-      expect(warnings).toEqual([expect.stringContaining("set strict: '0.6'")]);
+      expect(warnings).toEqual([expect.stringContaining("set gaps.strict to '0.6'")]);
     });
 
     it('fails if one statement throws for the order, and once for another reason', async () => {
@@ -224,7 +228,7 @@ describe('running code without strict', () => {
       desk === 2 && first === expected ? 'b' : 'c';
 
   it.each([
-    { expected: 'b', warnings: [expect.stringContaining("set strict: '0.6'")] },
+    { expected: 'b', warnings: [expect.stringContaining("set gaps.strict to '0.6'")] },
     { expected: 'a', warnings: [] },
   ])(
     'reports only its bug if it relies on $expected coming first',

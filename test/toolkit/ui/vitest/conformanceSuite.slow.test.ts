@@ -282,7 +282,7 @@ conformanceSuite(binding, { mode: 'tours' });
     await new Promise((resolve) => child.once('close', resolve));
     rmSync(path('test/order.test.ts'));
     expect(output).toContain(
-      "then passed with sorted sets: if the binding relies on their being sorted, set strict: '0.6'",
+      "then passed with sorted sets: if the binding relies on their being sorted, set gaps.strict to '0.6'",
     );
   });
 });
