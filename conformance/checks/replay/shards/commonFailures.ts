@@ -8,7 +8,7 @@ import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import { withoutValues } from '../distinct/symptoms.ts';
 import { isSameFailure, type RunCase } from '../failingCase.ts';
 import { savedForEitherOrder } from '../savedFailure.ts';
-import { failuresIn, mapFailures, type ShardResult } from './shardResult.ts';
+import { failuresIn, mapFailures, sumShards, type ShardResult } from './shardResult.ts';
 
 /** The failures that a report shows or saves. It only counts the others. */
 function shownFailuresIn(result: ShardResult): ReplayFailure[] {
@@ -66,6 +66,21 @@ export async function allRecurExactly(
   const others = failuresIn(repeated);
   for (const failure of failuresIn(original))
     if (!(await findRecurrence(failure, others, runCase, haveSameOutcome))) return false;
+  return true;
+}
+
+/**
+ * A time budget may have ended the run `passed` before it reached a failure of `failed`. Without a graph,
+ * there are no cases to run alone, but both runs take the same steps in turn.
+ */
+export async function isPastAllFailures(
+  passed: ShardResult,
+  failed: ShardResult,
+  runCase: RunCase | undefined,
+): Promise<boolean> {
+  if (runCase === undefined) return sumShards([passed]).steps >= sumShards([failed]).steps;
+  for (const { failing } of failuresIn(failed))
+    if (failing !== undefined && (await runCase(failing)) !== undefined) return false;
   return true;
 }
 

@@ -19,6 +19,7 @@ import {
   hasShardFailed,
   isShardClean,
   mayAllBeDueToOrder,
+  sumShards,
   type ShardResult,
 } from './shardResult.ts';
 
@@ -115,7 +116,8 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
   const first = await unsettledRun.catch(ignoreFailedStart);
   if (first !== undefined && !hasShardFailed(first)) return first;
 
-  const { allRecurExactly, inBothOrders, withCommonFailures } = await import('./commonFailures.ts');
+  const { allRecurExactly, inBothOrders, isPastAllFailures, withCommonFailures } =
+    await import('./commonFailures.ts');
   if (!needsSecondRun())
     return job.graph === undefined ? unsettledRun : unsettledRun.then(inBothOrders);
   const formerRun = unsettledRun.then(settle);
@@ -135,7 +137,8 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
     return run(repeatedJob, { ...options, onInterim: undefined }).then(settle, ignoreFailedStart);
   };
 
-  const sorted = await repeat(inOrder(job, 'sorted'));
+  const sortedJob = inOrder(job, 'sorted');
+  const sorted = await repeat(sortedJob);
   if (sorted === undefined) return formerRun;
   if (options.signal.aborted) return formerRun.then(uncompared);
   if (hasShardFailed(sorted)) {
@@ -147,6 +150,8 @@ export async function runInEitherOrder<Options extends RepeatedOptions>(
     return standingWith('and the code also fails if they are sorted, though not alike');
   }
   if (!isPass(sorted, options)) return formerRun.then(uncompared);
+  if (former && !(await isPastAllFailures(sorted, former, casesOf(sortedJob, options))))
+    return standingWith('and a run with sorted sets did not get past the same steps');
 
   const again = await repeat(job);
   const isRepeatable =
@@ -178,13 +183,18 @@ export async function confirmSortedOrder(
 ): Promise<ShardResult[]> {
   if (!mayAllBeDueToOrder(results)) return results;
   const run = runAnew(jobs.map((job) => withSettings(job, { chosenOrder: 'sorted' })));
-  let warning = unconfirmedWarning;
-  const confirmed = await run.catch((error: unknown) => {
-    warning += `: ${errorOf(error).message}`;
-    return undefined;
-  });
-  if (confirmed?.every(isShardClean) === true)
-    return confirmed.map((each) => ({ ...each, gaps: [...each.gaps, orderGap()] }));
-  if (results.some(hasShardFailed)) return results.map((each) => withWarning(each, warning));
-  return (await run).map((each) => withWarning(each, sortedFailureWarning));
+  let problem: string | undefined;
+  try {
+    const confirmed = await run;
+    if (confirmed.every(isShardClean))
+      return confirmed.map((each) => ({ ...each, gaps: [...each.gaps, orderGap()] }));
+    const { failures, reason } = sumShards(confirmed);
+    problem = failures[0]?.summary ?? reason;
+  } catch (error) {
+    problem = errorOf(error).message;
+  }
+  if (!results.some(hasShardFailed))
+    return (await run).map((each) => withWarning(each, sortedFailureWarning));
+  const warning = problem === undefined ? unconfirmedWarning : `${unconfirmedWarning}: ${problem}`;
+  return results.map((each) => withWarning(each, warning));
 }

@@ -40,7 +40,8 @@ const throwUnlessSorted = throwUnless('central');
 async function replayWith(fields: string, changes: object = {}) {
   const tree = new SourceTree({
     ...model,
-    'binding.js': `export default { name: 'route', spec: 'Route.tla', model: 'Route.cfg', ${fields} };`,
+    'binding.js': `import fs from 'node:fs';
+      export default { name: 'route', spec: 'Route.tla', model: 'Route.cfg', ${fields} };`,
   });
   const options = { checker: 'engine', gaps: { strict: false }, steps: 50, ...changes } as const;
   return (await replayBinding(tree.path('binding.js'), options)).report;
@@ -136,6 +137,19 @@ describe('running code', () => {
     expect(verdict).toBe('violation');
   });
 
+  it('keeps its failure if another thread blocks, although that does not recur', async () => {
+    const marker = JSON.stringify(new SourceTree({}).path('blocked'));
+    const blockOnce = `if (!fs.existsSync(${marker})) { fs.writeFileSync(${marker}, ''); ${blockForever} }`;
+    const statement = `if (r === 'east') { ${throwUnlessSorted} } if (r === 'central') { ${blockOnce} }`;
+    const options = { ...inTwoShards, timeoutMs: 10_000 };
+    expect((await replayWith(bindings.running(statement), options)).verdict).toBe('violation');
+  });
+
+  it('passes a guided walk with sorted sets', async () => {
+    const { verdict } = await replayWith(bindings.running(throwUnlessSorted), { mode: 'guided' });
+    expect(verdict).toBe('ok');
+  });
+
   it('keeps its failure if it blocks once it has been loaded anew', async () => {
     const statement = `globalThis.initial ??= first; ${throwUnlessSorted}; if (globalThis.initial === first) { ${blockForever} }`;
     const { verdict } = await replayWith(bindings.running(statement), { timeoutMs: 10_000 });
@@ -161,6 +175,40 @@ describe('running code', () => {
     for (const trace of traces) expect(await verdictOn([trace])).toBe('ok');
     expect(await verdictOn(traces)).toBe('violation');
   });
+});
+
+describe('an adapter that relies on sorted sets', () => {
+  const adapter = `import fs from 'node:fs';
+    import { createInterface } from 'node:readline';
+    const reply = (message) => console.log('@bisim ' + JSON.stringify(message));
+    let first;
+    for await (const line of createInterface({ input: process.stdin })) {
+      const { bisim, start, constants, steps } = JSON.parse(line);
+      if (bisim) reply({ version: 1, actions: ['Route'] });
+      else if (start) {
+        [first] = constants.Regions;
+        reply({ state: start });
+      } else
+        for (const { args } of steps) reply({ state: { target: first === 'central' ? args.r : 'north' } });
+    }
+    if (!fs.existsSync('exited')) {
+      fs.writeFileSync('exited', '');
+      process.exit(Number(process.argv[2]));
+    }`;
+
+  it.each([
+    { firstExitCode: 0, exitCode: 0 },
+    { firstExitCode: 66, exitCode: 1 },
+  ])(
+    'gives $exitCode if its first process exits with $firstExitCode',
+    async ({ firstExitCode, exitCode }) => {
+      const project = new ToyProject({ ...model, 'adapter.js': adapter });
+      onTestFinished(() => project.remove());
+      const command = ['replay', 'Route.tla', '--exec', `node adapter.js ${firstExitCode}`];
+      const result = await project.run([...command, '--checker', 'engine', '--steps', '50']);
+      expect(result.exitCode).toBe(exitCode);
+    },
+  );
 });
 
 const routeBinding = `import { route } from './route.js';
