@@ -164,8 +164,15 @@ describe.skipIf(!hasJava)('a set in a constant', { timeout: 120_000 }, () => {
     `init: ({ Nodes }) => ({ holder: [...Nodes][${index}] }),
     actions: { Pass: (s) => ({ holder: (s.holder % 3) + 1 }) }`;
 
-  it('is sorted', async () => {
-    expect((await replay(['Ring'], startingAt(2))).verdict).toBe('ok');
+  it('is sorted under the latest strictness', async () => {
+    const { failures } = await replay(['Ring'], startingAt(2), { gaps: { strict: '0.6' } });
+    expect(failures).toEqual([]);
+  });
+
+  it('is sorted without strict for code that needs it, with a gap', async () => {
+    const { verdict, gaps } = await replay(['Ring'], startingAt(2), { here: false });
+    expect(verdict).toBe('ok');
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
   });
 
   it('keeps its former order in a project of an earlier release', async () => {
