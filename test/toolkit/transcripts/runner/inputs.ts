@@ -1,6 +1,5 @@
 /** Finds transcripts and the files that they start from. */
-import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Transcript } from './format.ts';
 
@@ -31,17 +30,4 @@ export function inputsOf(path: string, { uses }: Transcript): Map<string, string
       if (!isTranscript(name)) inputs.set(name, join(folder, name));
   }
   return inputs;
-}
-
-/** Changes with anything that could change what a release does. */
-export function hashOfInputs(path: string, transcript: Transcript): string {
-  const files = [...inputsOf(path, transcript)].map(([name, source]) => [
-    name,
-    readFileSync(source, 'base64'),
-  ]);
-  const commands = transcript.steps.map(({ command }) => command);
-  return createHash('sha256')
-    .update(JSON.stringify([files, commands]))
-    .digest('hex')
-    .slice(0, 12);
 }

@@ -8,14 +8,12 @@ import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { printWithEveryReporter } from '../../report/everyReporter.ts';
-import { runInProcess } from '../../runInProcess.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
 import { hasToolchain } from '../../toolchains.ts';
 import { disagreements } from './agreement.ts';
-import { differencesFromReleases } from './compareReleases.ts';
 import { expectationLines, formatTranscript, parseTranscript } from './format.ts';
 import type { Step, Transcript } from './format.ts';
-import { casesFolder, hashOfInputs, inputsOf, transcriptsUnder } from './inputs.ts';
+import { casesFolder, inputsOf, transcriptsUnder } from './inputs.ts';
 import { maskedOutput } from './masks.ts';
 import { Workspace, type StepResult } from './workspace.ts';
 
@@ -26,7 +24,7 @@ const transcriptTimeoutMs = 600_000;
 type ReportCheck = (report: unknown) => void;
 
 /** What an update of the output cannot repair. */
-export function problemsOf(step: Step, result: StepResult, isRecorded: boolean): string[] {
+export function problemsOf(step: Step, result: StepResult): string[] {
   if (step.expected === undefined) {
     if (/(^|[\s;&|(])bisim( |$)/.test(step.command.split('\n')[0]!))
       return ['a call of bisim needs the lines "exit:" and "gaps:"'];
@@ -35,10 +33,7 @@ export function problemsOf(step: Step, result: StepResult, isRecorded: boolean):
   const [expected, actual] = [step.expected, result].map((each) =>
     expectationLines(each).join('; '),
   );
-  return [
-    ...(expected === actual ? [] : [`expected "${expected}", but got "${actual}"`]),
-    ...(isRecorded ? differencesFromReleases(step.released, result) : []),
-  ];
+  return expected === actual ? [] : [`expected "${expected}", but got "${actual}"`];
 }
 
 /** Only a checking command has a report, and a verdict on which reporters could disagree. */
@@ -55,16 +50,13 @@ async function run(
   checkReport?: ReportCheck,
 ): Promise<string[]> {
   const name = relative(build, path);
-  const isRecorded = transcript.recordedInputs === hashOfInputs(path, transcript);
-  const problems = isRecorded
-    ? []
-    : [`the releases have not run these inputs. Run: npm run transcripts:record -- ${name}`];
-  const workspace = new Workspace(build, inputsOf(path, transcript), runInProcess);
+  const problems: string[] = [];
+  const workspace = new Workspace(build, inputsOf(path, transcript));
   try {
     for (const step of transcript.steps) {
       const result = await workspace.run(step.command);
       const place = `${name}:${step.line}: ${step.command.split('\n')[0]}`;
-      const found = [...problemsOf(step, result, isRecorded), ...(await reporterProblems(result))];
+      const found = [...problemsOf(step, result), ...(await reporterProblems(result))];
       problems.push(...found.map((each) => `${place}: ${each}`));
       if (result.report !== undefined) checkReport?.(result.report);
       const { masks } = transcript;

@@ -1,4 +1,4 @@
-/** A temporary copy of a transcript's inputs, in which `bisim` is a given build. */
+/** A temporary copy of a transcript's inputs, in which `bisim` is this build. */
 import { execFileSync } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import * as fs from 'node:fs';
@@ -11,16 +11,16 @@ import { preventsPass } from '../../../../conformance/base/verdict/conclude.ts';
 import { exitCodes } from '../../../../conformance/base/verdict/exitCodes.ts';
 import type { Gap } from '../../../../conformance/base/verdict/findings.ts';
 import type { Outcome } from '../../../../conformance/report/outcomes/outcome.ts';
-import type { runInProcess } from '../../runInProcess.ts';
+import { runInProcess } from '../../runInProcess.ts';
 import type { CliResult } from '../../toyProject.ts';
-import type { ResultWithGaps } from './format.ts';
+import type { Result } from './format.ts';
 
-export interface StepResult extends ResultWithGaps {
+export interface StepResult extends Result {
   readonly stdout: string;
   readonly stderr: string;
   /** The JSON report of a checking command. */
   readonly report?: unknown;
-  /** What the command gave to its reporters. Earlier releases do not publish it. */
+  /** What the command gave to its reporters. */
   readonly outcome?: Outcome | undefined;
 }
 
@@ -53,11 +53,9 @@ export class Workspace {
   readonly #report = join(this.folder, 'report.json');
   readonly #savedOutcome = join(this.folder, 'outcome');
   readonly #programs = join(this.folder, 'bin');
-  readonly #runInProcess: typeof runInProcess | undefined;
 
-  /** `build` is a built checkout. With `inProcess`, plain calls run in this process, which is much faster. */
-  constructor(build: string, inputs: ReadonlyMap<string, string>, inProcess?: typeof runInProcess) {
-    this.#runInProcess = inProcess;
+  /** `build` is a built checkout. Plain calls run in this process, which is much faster. */
+  constructor(build: string, inputs: ReadonlyMap<string, string>) {
     for (const folder of [this.root, this.temporary, this.cache]) fs.mkdirSync(folder);
     for (const [name, source] of inputs)
       fs.cpSync(source, join(this.root, name), { recursive: true });
@@ -111,8 +109,8 @@ exec '${process.execPath}' --require '${saveOutcome}' '${join(build, 'dist/confo
     };
     subscribe('bisim:outcome', onOutcome);
     try {
-      const { exitCode, stdout, stderr } = await (this.#runInProcess && isPlainCall(command)
-        ? this.#callInProcess(this.#runInProcess, command)
+      const { exitCode, stdout, stderr } = await (isPlainCall(command)
+        ? this.#callInProcess(command)
         : this.#callInShell(command));
       if (fs.existsSync(this.#savedOutcome))
         onOutcome(deserialize(fs.readFileSync(this.#savedOutcome)));
@@ -122,8 +120,8 @@ exec '${process.execPath}' --require '${saveOutcome}' '${join(build, 'dist/confo
     }
   }
 
-  #callInProcess(run: typeof runInProcess, command: string): Promise<CliResult> {
-    // A shell still expands the words, so that they mean the same as in a release's run.
+  #callInProcess(command: string): Promise<CliResult> {
+    // A shell still expands the words, so that they mean the same as in a terminal.
     const words = execFileSync('sh', ['-c', `printf '%s\\0' ${command}`], {
       cwd: this.root,
       env: { ...process.env, ...this.#environment },
@@ -135,7 +133,7 @@ exec '${process.execPath}' --require '${saveOutcome}' '${join(build, 'dist/confo
     if (checkingCommands.includes(args[0] ?? ''))
       args.splice(1, 0, '--reporter', `json=${this.#report}`);
     const environment = Object.fromEntries(variables) as NodeJS.ProcessEnv;
-    return run(this, args, { ...this.#environment, ...environment });
+    return runInProcess(this, args, { ...this.#environment, ...environment });
   }
 
   async #callInShell(command: string): Promise<CliResult> {

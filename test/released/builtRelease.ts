@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheFolder } from '../../../../conformance/base/cache/cacheFolder.ts';
+import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
 
 /** Returns the folder of the build, which is kept in the cache. */
 export function builtRelease(release: string): string {
@@ -12,7 +12,7 @@ export function builtRelease(release: string): string {
     console.log(`Building ${release} in ${folder}, which is needed only once.`);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
-    const repository = join(import.meta.dirname, '../../../..');
+    const repository = join(import.meta.dirname, '../..');
     const sources = execFileSync('git', ['archive', release], {
       cwd: repository,
       maxBuffer: 1 << 30,
