@@ -69,7 +69,8 @@ const files = {
   'Lift.cfg': 'INIT Init\nNEXT Next\n',
   'Low.cfg': 'INIT Init\nNEXT Next\nCONSTRAINT BelowTop\n',
   'code.mjs': code,
-  'bisim.config.ts': "export default { parallel: 1, rooms: [{ specs: '.', binding: 'pure.ts' }] };",
+  'bisim.config.ts':
+    "export default { parallel: 1, specDirectories: [{ specs: '.', binding: 'pure.ts' }] };",
   'models.json': JSON.stringify({ models: [{ model: 'Lift', cfg: 'Lift.cfg', mode: 'check' }] }),
   'pure.ts': binding(`${pure}, actions: steps`),
   'upOnly.ts': binding(`${pure}, actions: { Up: steps.Up }, ignored: ['Down']`),

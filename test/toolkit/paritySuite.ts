@@ -177,7 +177,7 @@ function filesOf(row: Row, project: Project): Record<string, string> {
   const specDirectory = { specs: 'specs', ...(exec ? { exec } : { binding: 'binding.ts' }) };
   return {
     'package.json': '{"type":"module"}',
-    'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, parallel: 1, rooms: [specDirectory] })};`,
+    'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, parallel: 1, specDirectories: [specDirectory] })};`,
     'specs/Dial.tla': dialSpec.replace(find, replacement),
     'specs/Bounds.tla': boundsSpec,
     'specs/GroupProtocol.tla': boundsSpec.replace('Bounds', 'GroupProtocol'),

@@ -99,7 +99,7 @@ export const toyFiles = {
   'package.json': '{"name":"toy","type":"module"}',
   'package-lock.json': '{}',
   'bisim.config.ts':
-    "export default { rooms: [{ specs: 'specs', binding: 'test/register.ts' }], libraries: [] };\n",
+    "export default { specDirectories: [{ specs: 'specs', binding: 'test/register.ts' }], libraries: [] };\n",
   'src/register.ts': code,
   'test/register.ts': binding,
   'specs/Register.tla': spec,

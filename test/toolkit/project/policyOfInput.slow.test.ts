@@ -11,7 +11,7 @@ it.skipIf(!hasJava)(
   async () => {
     const cfg = 'INIT Init NEXT Next';
     const project = new ToyProject({
-      'bisim.config.ts': "export default { gaps: { strict: '0.4' } };",
+      'bisim.config.ts': 'export default { gaps: { strict: true } };',
       'Own.cfg': cfg,
     });
     const outside = mkdtempSync(join(tmpdir(), 'bisim-outside-'));

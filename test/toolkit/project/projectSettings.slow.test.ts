@@ -14,7 +14,7 @@ const importLine = "import { defineConfig } from 'bisim';\n";
 const plainConfig = `${importLine}
 // Specs of the lock, and \`what\` they extend.
 export default defineConfig({
-  rooms: [{ specs: 'specs', binding: ["test/lock.ts"], code: ['src'] }], /* process.env */
+  specDirectories: [{ specs: 'specs', binding: ["test/lock.ts"], code: ['src'] }], /* process.env */
   libraries: ['bisim', 'it\\'s'], community: true, parallel: 4,
 });
 `;
@@ -33,7 +33,7 @@ describe('a config', () => {
     ['an identifier', plainConfig.replace('4', 'cores')],
     ['a template literal', plainConfig.replace("'specs'", '`${base}/specs`')],
     ['a second import', `import './before';\n${plainConfig}`],
-    ['a call', plainConfig.replace('[{ specs', '[...rooms(), { specs')],
+    ['a call', plainConfig.replace('[{ specs', '[...specDirectories(), { specs')],
     ['a computed key', plainConfig.replace('parallel:', '[name]:')],
     ['a trailing statement', `${plainConfig}console.log(1);\n`],
   ])('is not plain data with %s', (_name, text) => {
@@ -59,7 +59,7 @@ describe('the libraries of a config', () => {
     const entry = join(import.meta.dirname, '../../../conformance/config.ts');
     for (const importPath of ['bisim', entry]) {
       for (const libraries of [['a'], ['b', 'c']]) {
-        const config = { rooms: [{ specs: 'specs' }], libraries };
+        const config = { specDirectories: [{ specs: 'specs' }], libraries };
         writeFileSync(
           path,
           `import { defineConfig } from '${importPath}';\nexport default defineConfig(${JSON.stringify(config)});\n`,
@@ -74,7 +74,7 @@ describe('the libraries of a config', () => {
 
   it('are not cached if the config is invalid', async () => {
     const path = join(folder, 'bisim.config.ts');
-    writeFileSync(path, `${importLine}export default defineConfig({ rooms: [] });\n`);
+    writeFileSync(path, `${importLine}export default defineConfig({ specDirectories: [] });\n`);
     await expect(readProjectSettings(path)).rejects.toThrow('is not a valid config');
     await expect(readProjectSettings(path)).rejects.toThrow('is not a valid config');
   });

@@ -35,7 +35,7 @@ export function fail() {
   'returns.js': binding('text()'),
   'cluster.js': `import { fail } from './code.js';
 export default { name: 'idle', start: ({ name }) => name, receive() {}, view: () => fail() };`,
-  'bisim.config.ts': `export default { rooms: [{ specs: 'dial', binding: 'throws.js' }], parallel: 1 };`,
+  'bisim.config.ts': `export default { specDirectories: [{ specs: 'dial', binding: 'throws.js' }], parallel: 1 };`,
 };
 
 function filesWith(text: string): Record<string, string> {

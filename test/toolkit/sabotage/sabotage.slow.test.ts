@@ -132,7 +132,10 @@ describe.skipIf(!hasJava)('with a spec', () => {
 
   describe('verify', { tags: 'full' }, () => {
     const settings = {
-      config: { rooms: [{ specs: 'stock', binding: 'binding.ts', code: ['src'] }], parallel: 1 },
+      config: {
+        specDirectories: [{ specs: 'stock', binding: 'binding.ts', code: ['src'] }],
+        parallel: 1,
+      },
       manifest: { models: [{ model: 'Stock', cfg: 'Stock.cfg', mode: 'check', replay: true }] },
     };
     const schemaOf = (schema: z.ZodType): object =>

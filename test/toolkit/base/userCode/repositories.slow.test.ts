@@ -35,10 +35,10 @@ function adopt({
 }: Repository): SourceTree {
   const tree = new SourceTree(files, `${app}/probe.ts`);
   const config = {
-    rooms: [{ specs: 'specs', binding: 'test/binding.ts' }],
+    specDirectories: [{ specs: 'specs', binding: 'test/binding.ts' }],
     sampleMutants: 3,
     parallel: 1,
-    gaps: { strict: '0.5' },
+    gaps: { strict: true },
   };
   const model = { model: 'Gate', cfg: 'Gate.cfg', mode: 'check', replay: true, steps: 50 };
   tree.write({

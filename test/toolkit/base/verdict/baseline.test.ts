@@ -9,7 +9,7 @@ const claims: Claim[] = [
   { kind: 'property', name: 'Safe', subject: 'M', evidence: 1, scope: 'exhaustive' },
 ];
 const verdictOf = (gaps: Gap[], policy: GapPolicy): string =>
-  conclude({ claims, gaps }, { strict: '0.5', ...policy }).verdict;
+  conclude({ claims, gaps }, { strict: true, ...policy }).verdict;
 const listing = (...gaps: Gap[]): GapPolicy => ({
   baseline: { gaps: entriesOf(gaps), samples: [] },
 });

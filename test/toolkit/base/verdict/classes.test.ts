@@ -14,7 +14,7 @@ it.each([
   ['a note', gap('tlc-only', 'text'), 'ok', 'Notes'],
   ['declared scope', gap('hidden-variable', 'text'), 'ok', 'Accepted gaps'],
 ])('concludes and shows %s in a strict project', (_, found, verdict, title) => {
-  const conclusion = conclude({ claims, gaps: [found] }, { strict: '0.4' });
+  const conclusion = conclude({ claims, gaps: [found] }, { strict: true });
   expect([conclusion.verdict, gapsText(conclusion).split(/,| \(/)[0]]).toEqual([verdict, title]);
 });
 

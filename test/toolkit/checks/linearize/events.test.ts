@@ -336,7 +336,7 @@ describe('a read of another type than was written, in EDN', () => {
     const result = await check(text);
     expect(result.verdict).toBe('ok');
     expect(namesRetypedRead(result)).toBe(true);
-    expect(await verdictOf(text, { gaps: { strict: '0.6' } })).toBe('unknown');
+    expect(await verdictOf(text, { gaps: { strict: true } })).toBe('unknown');
   });
 
   it('is inconclusive for a number as a string, unless declared or accepted', async () => {

@@ -436,7 +436,7 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
       ],
     ],
   ])('but a harmless %s is a note', async (id, history) => {
-    const result = await checkFile(calls(...history), { gaps: { strict: '0.4' } });
+    const result = await checkFile(calls(...history), { gaps: { strict: true } });
     expect(result).toMatchObject({ verdict: 'ok', gaps: [{ id, isNote: true }] });
   });
 });

@@ -15,7 +15,7 @@ function write(name: string, history: readonly Operation[]): string {
 
 async function notesOf(...histories: Operation[][]): Promise<string[]> {
   const files = histories.map((history, n) => write(`h${n}`, history));
-  const { verdict, gaps } = await linearizeFiles(files, { gaps: { strict: '0.4' } });
+  const { verdict, gaps } = await linearizeFiles(files, { gaps: { strict: true } });
   expect(verdict).toBe('ok');
   return gaps.map(({ id }) => id);
 }

@@ -38,7 +38,7 @@ const blockingBindings = {
 };
 
 const config = (timeoutMs: number): string =>
-  `export default { timeoutMs: ${timeoutMs}, parallel: 1, rooms: [{ specs: 'specs', binding: 'test/register.ts' }] };`;
+  `export default { timeoutMs: ${timeoutMs}, parallel: 1, specDirectories: [{ specs: 'specs', binding: 'test/register.ts' }] };`;
 
 describe.skipIf(!hasJava)('code that blocks its thread', () => {
   let project: ToyProject;

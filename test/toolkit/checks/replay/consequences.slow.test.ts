@@ -61,7 +61,8 @@ describe.skipIf(!hasJava)('the search of the code alone (needs Java)', () => {
   beforeAll(async () => {
     vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
     project = new ToyProject({
-      'bisim.config.ts': "export default { rooms: [{ specs: 'specs', binding: 'cache.ts' }] };",
+      'bisim.config.ts':
+        "export default { specDirectories: [{ specs: 'specs', binding: 'cache.ts' }] };",
       'specs/Cache.tla': spec,
       'specs/Cache.cfg': 'SPECIFICATION Spec\nINVARIANTS TypeOK FreshInv\nPROPERTY GrowsProp\n',
       'specs/models.json': {

@@ -165,7 +165,7 @@ describe.skipIf(!hasJava)('a set in a constant', { timeout: 120_000 }, () => {
     actions: { Pass: (s) => ({ holder: (s.holder % 3) + 1 }) }`;
 
   it('is sorted under the latest strictness', async () => {
-    const { failures } = await replay(['Ring'], startingAt(2), { gaps: { strict: '0.6' } });
+    const { failures } = await replay(['Ring'], startingAt(2), { gaps: { strict: true } });
     expect(failures).toEqual([]);
   });
 
@@ -176,7 +176,7 @@ describe.skipIf(!hasJava)('a set in a constant', { timeout: 120_000 }, () => {
   });
 
   it('keeps its former order in a project of an earlier release', async () => {
-    const { failures } = await replay(['Ring'], startingAt(0), { gaps: { strict: '0.5' } });
+    const { failures } = await replay(['Ring'], startingAt(0), { gaps: { strict: true } });
     expect(failures).toEqual([]);
   });
 });
@@ -192,7 +192,7 @@ describe.skipIf(!hasJava)('a set in an argument', { timeout: 120_000 }, () => {
     { mode: 'guided', steps: 50 },
     { mode: 'simulate', checker: 'tlc', num: 5, depth: 10 },
   ] as const)('has the order that strict chooses, in the mode $mode', async (options) => {
-    const failuresUnder = async (strict: '0.5' | '0.6') =>
+    const failuresUnder = async (strict: true | '0.6') =>
       (await replay(['Vote'], electingFirst, { ...options, gaps: { strict } })).failures;
     expect(await failuresUnder('0.5')).toEqual([]);
     expect((await failuresUnder('0.6'))[0]).toMatchObject({ action: 'Elect' });

@@ -47,7 +47,7 @@ describe.skipIf(!hasJava)('the example of docs/bisim/reference/binding.md (needs
     const model = { model: 'Gossip', cfg: 'Gossip.cfg', mode: 'check', replay: true };
     project = new ToyProject({
       'bisim.config.ts':
-        "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'test/gossip.ts' }], libraries: [] };\n",
+        "export default { parallel: 1, specDirectories: [{ specs: 'specs', binding: 'test/gossip.ts' }], libraries: [] };\n",
       'specs/Gossip.tla': spec,
       'specs/Gossip.cfg': 'INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n',
       'specs/models.json': { models: [{ ...model, expect: { verdict: 'ok' } }] },

@@ -141,7 +141,7 @@ describe('a search with a spec', { timeout: 60_000 }, () => {
 
 describe('the further calls of a strict project', () => {
   const requiredOf = (policy: GapPolicy) =>
-    presumptionsOf({ strict: '0.5', ...policy }).requiredRaces;
+    presumptionsOf({ strict: true, ...policy }).requiredRaces;
 
   it('remain if a gap is excused for one binding', () => {
     const accept = { 'short-races-unfinished:a': 'slow' };

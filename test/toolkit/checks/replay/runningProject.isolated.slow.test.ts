@@ -55,7 +55,7 @@ beforeAll(async () => {
   const patch = { find: '=== 3', replace: '=== 4', property: 'replay' };
   project = new ToyProject({
     'bisim.config.ts':
-      "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'test/seats.ts' }] };",
+      "export default { parallel: 1, specDirectories: [{ specs: 'specs', binding: 'test/seats.ts' }] };",
     'specs/Seats.tla': spec,
     'specs/Seats.cfg': 'INIT Init\nNEXT Next\n',
     'specs/models.json': {

@@ -167,9 +167,9 @@ describe.each(Object.entries(subjects))('%s', (_, subject) => {
   it.each([
     { position: 0, strict: false },
     { position: 2, strict: false },
-    { position: 0, strict: '0.5' },
-    { position: 2, strict: '0.5' },
-    { position: 2, strict: '0.6' },
+    { position: 0, strict: true },
+    { position: 2, strict: true },
+    { position: 2, strict: true },
   ] as const)(
     'at position $position, saved under strict: $strict, recurs without strict until it is fixed',
     async ({ position, strict }) => {
@@ -204,8 +204,8 @@ describe.each([0, 2])('a failure at position %i that 0.5.0 saved', (position) =>
 });
 
 describe.each([
-  { strict: '0.5', other: '0.6' },
-  { strict: '0.6', other: '0.5' },
+  { strict: true, other: '0.6' },
+  { strict: true, other: '0.5' },
 ] as const)('a trace that was saved under strict: $strict', ({ strict, other }) => {
   it('advises the other version if the code passes in the other order', async () => {
     const tree = new SourceTree(files);
@@ -274,8 +274,8 @@ describe('a trace in the former order', () => {
   });
 
   it.each([
-    { strict: '0.5', hasGap: false },
-    { strict: '0.6', hasGap: true },
+    { strict: true, hasGap: false },
+    { strict: true, hasGap: true },
   ] as const)(
     'waives without strict a bug that was saved under $strict',
     async ({ strict, hasGap }) => {
@@ -293,7 +293,7 @@ describe('a trace in the former order', () => {
     const tree = new SourceTree(files);
     const broken = byConstant(tree, 0);
     const traces = [await saveFailure(tree, broken, '0.5')];
-    const { report } = await replayBinding(broken, { traces, gaps: { strict: '0.6' } });
+    const { report } = await replayBinding(broken, { traces, gaps: { strict: true } });
     expect(report.failures).toEqual([]);
     expect(JSON.stringify(report.warnings)).toContain('replay the whole model too');
   });

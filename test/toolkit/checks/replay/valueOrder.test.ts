@@ -70,10 +70,10 @@ describe.each(['constant', 'argument'] as const)(
     const pick = (sets: Sets) => [...sets[kind]][0]!;
 
     it.each([
-      { strict: '0.6', name: 'a', verdict: 'ok', isAdvised: false },
-      { strict: '0.6', name: 'b', verdict: 'violation', isAdvised: false },
-      { strict: '0.5', name: 'a', verdict: 'violation', isAdvised: false },
-      { strict: '0.5', name: 'b', verdict: 'ok', isAdvised: false },
+      { strict: true, name: 'a', verdict: 'ok', isAdvised: false },
+      { strict: true, name: 'b', verdict: 'violation', isAdvised: false },
+      { strict: true, name: 'a', verdict: 'violation', isAdvised: false },
+      { strict: true, name: 'b', verdict: 'ok', isAdvised: false },
       { strict: undefined, name: 'a', verdict: 'violation', isAdvised: true },
       { strict: undefined, name: 'b', verdict: 'ok', isAdvised: false },
       { strict: undefined, name: 'c', verdict: 'violation', isAdvised: false },

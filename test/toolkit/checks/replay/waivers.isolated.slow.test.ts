@@ -123,7 +123,7 @@ describe.each([
   });
 
   it('is reported once it is fixed, which a strict project does not pass', async () => {
-    const report = await check({ ...bind({}), waivers }, { gaps: { strict: '0.6' } });
+    const report = await check({ ...bind({}), waivers }, { gaps: { strict: true } });
     expect(report.verdict).toBe('unknown');
     expect(gapIdsOf(report)).toContain('unused-waiver');
   });
@@ -332,7 +332,7 @@ describe('in verify', () => {
   const known = code.replace('value: c }', "value: s.value === 'c1' ? s.value : c }");
   const toy = new ToyProject({
     'bisim.config.ts': oneThread['bisim.config.ts']
-      .replace('parallel', "gaps: { strict: '0.6' }, sampleMutants: 3, parallel")
+      .replace('parallel', 'gaps: { strict: true }, sampleMutants: 3, parallel')
       .replace('binding:', "code: ['src'], binding:"),
     'src/register.ts': known,
     'specs/models.json': { models: [toyModel], mutants: 'mutants.json' },

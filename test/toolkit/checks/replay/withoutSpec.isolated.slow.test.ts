@@ -182,7 +182,7 @@ describe('a crash', () => {
         'calls-not-overlapped': 'one process',
         'completed-by-retry': 'callers retry',
       };
-      const { verdict } = await check({ Locked }, {}, { gaps: { strict: '0.4', accept } });
+      const { verdict } = await check({ Locked }, {}, { gaps: { strict: true, accept } });
       expect(verdict).toBe(expected);
     },
   );

@@ -252,7 +252,7 @@ Next == Add
 
   it('passes a strict policy with a field of its own and an inferred variable', async () => {
     const files = run({ action: 'Take', args: { c: 'ann' }, host: 'a' }, { action: 'Release' });
-    const { verdict, gaps } = await validate(files, { gaps: { strict: '0.4' } });
+    const { verdict, gaps } = await validate(files, { gaps: { strict: true } });
     expect([verdict, ...gaps.map(({ id }) => id)]).toEqual([
       'ok',
       'ignored-field',

@@ -77,7 +77,7 @@ let toy: ToyProject;
 beforeAll(async () => {
   assertBuildIsFresh();
   toy = new ToyProject({
-    'bisim.config.ts': `export default { rooms: [{ specs: 'specs' }] };`,
+    'bisim.config.ts': `export default { specDirectories: [{ specs: 'specs' }] };`,
     'specs/Payment.tla': spec,
     'specs/Payment.cfg': cfg('= 0', '{s1}', 'FALSE'),
     'specs/Payment-OneServer.cfg': cfg('= 1', '{s1}', 'TRUE'),

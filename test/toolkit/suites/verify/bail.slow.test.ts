@@ -75,7 +75,7 @@ describe.skipIf(!hasJava)('verify --bail', () => {
     };
     const { report, stdout } = await verify({
       'bisim.config.ts':
-        "export default { rooms: [{ specs: 'specs' }], libraries: [], parallel: 1 };",
+        "export default { specDirectories: [{ specs: 'specs' }], libraries: [], parallel: 1 };",
       'specs/Other.cfg': toyFiles['specs/MCRegister.cfg'],
       'specs/models.json': { models: [passing, failing], mutants: 'mutants.json' },
       'specs/mutants.json': [specMutant],

@@ -17,9 +17,9 @@ const unrunBranch = '  if (inside === 7) return 0;\n';
 const files: Record<string, string> = {
   'package-lock.json': '{}',
   'bisim.config.ts': `export default {
-    rooms: [{ specs: 'specs', binding: 'binding.ts', code: ['src'] }],
+    specDirectories: [{ specs: 'specs', binding: 'binding.ts', code: ['src'] }],
     sampleMutants: 6,
-    gaps: { strict: '0.6' },
+    gaps: { strict: true },
   };`,
   'specs/Gate.tla': String.raw`---- MODULE Gate ----
 EXTENDS Naturals

@@ -14,7 +14,7 @@ import { waitForExit, toyFiles, toyModel, ToyProject } from '../../toyProject.ts
 const [specMutant] = toyFiles['specs/mutants.json'];
 
 const configWith = (extraFields = 'parallel: 1'): string =>
-  `export default { rooms: [{ specs: 'specs', binding: 'test/register.ts', harness: 'test/whole.ts' }], libraries: [], ${extraFields} };`;
+  `export default { specDirectories: [{ specs: 'specs', binding: 'test/register.ts', harness: 'test/whole.ts' }], libraries: [], ${extraFields} };`;
 
 /**
  * Returns the source of a harness that runs the register's code along a behaviour, and reports a

@@ -10,11 +10,11 @@ import { toyFiles, toyModel, ToyProject } from '../../toyProject.ts';
 const throwing = "throw new Error('it was loaded');";
 
 function configWith(binding: string, fields = {}) {
-  const rooms = [
+  const specDirectories = [
     { specs: 'specs', binding: 'test/register.ts' },
     { specs: 'other', binding },
   ];
-  const config = { rooms, libraries: ['specs'], ...fields };
+  const config = { specDirectories, libraries: ['specs'], ...fields };
   return { 'bisim.config.ts': `export default ${JSON.stringify(config)};` };
 }
 

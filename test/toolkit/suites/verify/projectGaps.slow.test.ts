@@ -32,7 +32,7 @@ async function verify(config: object, models: object[], files = {}, flags: strin
 describe.skipIf(!hasJava)('verify', () => {
   it('is inconclusive if no model runs a binding', { tags: 'full' }, async () => {
     for (const flags of [[], ['--only', 'specs']])
-      expect(await verify({ rooms: [room] }, [checkedOnly], {}, flags)).toMatchObject({
+      expect(await verify({ specDirectories: [room] }, [checkedOnly], {}, flags)).toMatchObject({
         exitCode: 4,
         ids: ['unchecked-binding', 'unlisted-mutants'],
       });
@@ -42,11 +42,14 @@ describe.skipIf(!hasJava)('verify', () => {
     'lists code that nothing binds, and fails for that only in a strict project',
     { tags: 'full' },
     async () => {
-      const rooms = [{ specs: 'specs', code: ['src'] }];
+      const specDirectories = [{ specs: 'specs', code: ['src'] }];
       const ids = ['code-without-binding', 'unlisted-mutants'];
-      expect(await verify({ rooms }, [checkedOnly])).toMatchObject({ exitCode: 0, ids });
+      expect(await verify({ specDirectories }, [checkedOnly])).toMatchObject({ exitCode: 0, ids });
       const gaps = { strict: true };
-      expect(await verify({ rooms, gaps }, [checkedOnly])).toMatchObject({ exitCode: 4, ids });
+      expect(await verify({ specDirectories, gaps }, [checkedOnly])).toMatchObject({
+        exitCode: 4,
+        ids,
+      });
     },
   );
 
@@ -55,7 +58,7 @@ describe.skipIf(!hasJava)('verify', () => {
     { tags: 'full' },
     async () => {
       const accept = { 'unlisted-mutants': 'they are slow', 'unlisted-cfg:Old.cfg': 'it is old' };
-      const config = { rooms: [{ specs: 'specs' }], gaps: { strict: true, accept } };
+      const config = { specDirectories: [{ specs: 'specs' }], gaps: { strict: true, accept } };
       expect(await verify(config, [checkedOnly])).toMatchObject({
         exitCode: 0,
         report: { unusedAcceptances: ['unlisted-cfg:Old.cfg'] },
@@ -67,7 +70,7 @@ describe.skipIf(!hasJava)('verify', () => {
     const cfg = toyFiles['specs/MCRegister.cfg'];
     const long = { ...toyModel, cfg: 'Large.cfg', tier: 'long' };
     const files = { 'specs/Large.cfg': cfg, 'specs/Other.cfg': cfg };
-    expect(await verify({ rooms: [room] }, [checkedOnly, long], files)).toMatchObject({
+    expect(await verify({ specDirectories: [room] }, [checkedOnly, long], files)).toMatchObject({
       exitCode: 0,
       ids: ['binding-in-long-tier', 'unlisted-cfg', 'unlisted-mutants'],
     });
@@ -80,7 +83,7 @@ describe.skipIf(!hasJava)('verify', () => {
       'specs/Large.cfg': toyFiles['specs/MCRegister.cfg'],
       'test/register.ts': toyFiles['test/register.ts'].replace('spec:', fields),
     };
-    const { ids } = await verify({ rooms: [room] }, models, files);
+    const { ids } = await verify({ specDirectories: [room] }, models, files);
     expect(ids).toContain('binding-model-not-replayed');
   });
 
@@ -97,7 +100,7 @@ describe.skipIf(!hasJava)('verify', () => {
       'specs/Bad.cfg': 'INIT Init NEXT Next INVARIANT Zero',
       'test/bad.ts': "defineBinding({ spec: 'specs/Bad.tla' });",
     };
-    const { ids } = await verify({ rooms: [room] }, [toyModel, failing], files);
+    const { ids } = await verify({ specDirectories: [room] }, [toyModel, failing], files);
     expect(ids).toEqual(expect.arrayContaining(['unlisted-binding', 'only-expected-violations']));
   });
 });

@@ -110,7 +110,7 @@ describe('a binding without a spec', { timeout: 60_000 }, () => {
   it('has a gap for a branch that never ran', async () => {
     const { verify, edit } = project({
       races: [{ ...good, code: ['src'] }],
-      gaps: { strict: '0.6' },
+      gaps: { strict: true },
     });
     edit('src/atomic.ts', atomicTake, `if (!store) return 'closed';\n  ${atomicTake}`);
     const { verdict, gaps } = await verify();
@@ -143,7 +143,7 @@ describe('the cache', { timeout: 60_000 }, () => {
         ['package-lock.json', '{ "lockfileVersion": 3 }'],
         ['bisim.config.ts', configText({ races: [good], seed: 2 })],
         ['bisim.config.ts', configText({ races: [{ ...good, steps: 301 }] })],
-        ['bisim.config.ts', configText({ races: [good], gaps: { strict: '0.4' } })],
+        ['bisim.config.ts', configText({ races: [good], gaps: { strict: true } })],
       ] as const;
       for (const [file, text] of changes) {
         write(file, text);
@@ -166,7 +166,7 @@ describe('the cache', { timeout: 60_000 }, () => {
 
 describe('the baseline', { timeout: 60_000 }, () => {
   it('carries the gaps of one entry, also in replay, until they are stale', async () => {
-    const gaps = { strict: '0.6' } as const;
+    const gaps = { strict: true } as const;
     const { bisim, verify, read, write, edit } = project({ races: [good], gaps });
     const replay = async (file: string) => (await bisim('replay', file, '--steps', '300')).exitCode;
     edit('good.ts', observe, '');
@@ -188,7 +188,7 @@ describe('the baseline', { timeout: 60_000 }, () => {
     'is not needed for a gap that is accepted by the name of the entry',
     { tags: 'full' },
     async () => {
-      const gaps = { strict: '0.6', accept: { 'unobserved-store:good': 'Buy reads it' } } as const;
+      const gaps = { strict: true, accept: { 'unobserved-store:good': 'Buy reads it' } } as const;
       const { bisim, verify, edit } = project({ races: [good], gaps });
       edit('good.ts', observe, '');
       expect((await verify()).verdict).toBe('ok');
@@ -208,7 +208,11 @@ describe('a wrong config', { timeout: 60_000 }, () => {
       'two checks are called good',
     ],
     [{ races: [{ binding: 'bound.ts' }] }, [], 'move it to the `binding` of its entry'],
-    [{ rooms: [{ specs: '.', binding: 'good.ts' }] }, [], "`races: [{ binding: 'good.ts' }]`"],
+    [
+      { specDirectories: [{ specs: '.', binding: 'good.ts' }] },
+      [],
+      "`races: [{ binding: 'good.ts' }]`",
+    ],
     [{ races: [good] }, ['--only', 'bad'], 'Use part of a name: good.'],
     [{ races: [good] }, ['--tier', 'first'], 'for some entries in bisim.config.ts'],
   ])('refuses %j with the flags %j', async (config, flags, message) => {

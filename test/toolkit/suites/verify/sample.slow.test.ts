@@ -46,8 +46,8 @@ const models = (large = {}): object => ({
 });
 
 const project = new ToyProject({
-  'bisim.config.ts': `export default { rooms: [{ specs: 'jar', binding: 'test/jar.ts' }],
-    parallel: 1, sampleMutants: 4, gaps: { strict: '0.4' } };`,
+  'bisim.config.ts': `export default { specDirectories: [{ specs: 'jar', binding: 'test/jar.ts' }],
+    parallel: 1, sampleMutants: 4, gaps: { strict: true } };`,
   'package-lock.json': {},
   'jar/Jar.tla': spec,
   'jar/Small.cfg': cfg('1'),

@@ -25,7 +25,7 @@ Low == up < 2
 let project: ToyProject;
 beforeAll(async () => {
   project = new ToyProject({
-    'bisim.config.ts': "export default { rooms: [{ specs: 'specs' }] };",
+    'bisim.config.ts': "export default { specDirectories: [{ specs: 'specs' }] };",
     'specs/Stairs.tla': stairs,
   });
   if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);

@@ -20,7 +20,7 @@ const models = [
 
 it.skipIf(!hasJava)('fails a trace spec once its log no longer matches', async () => {
   const project = new ToyProject({
-    'bisim.config.ts': "export default { rooms: [{ specs: 'specs' }] };",
+    'bisim.config.ts': "export default { specDirectories: [{ specs: 'specs' }] };",
     'specs/models.json': { models },
     'specs/Follow.tla': spec,
     'specs/Follow.cfg': cfg,

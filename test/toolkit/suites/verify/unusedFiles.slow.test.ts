@@ -12,9 +12,9 @@ import { ToyProject } from '../../toyProject.ts';
 const cfg = 'INIT Init\nNEXT Next\n';
 const project = new ToyProject({
   'keys.ts': `export default {
-    rooms: [{ specs: 'a' }, { specs: '{ specs: 1, specs: 2 }' }], // rooms: [],
-    seed: isLong ? seed : pick((seed: number, rooms: number) => 1),
-    "rooms": [],
+    specDirectories: [{ specs: 'a' }, { specs: '{ specs: 1, specs: 2 }' }], // specDirectories: [],
+    seed: isLong ? seed : pick((seed: number, specDirectories: number) => 1),
+    "specDirectories": [],
   };`,
   'twice.ts':
     'function f(a,): void {}\n{ function g(a,): void {} function h(a,): void {} }\nexport const actions = { On: f, On: f };',
@@ -27,7 +27,7 @@ afterAll(() => project.remove());
 
 it('finds a key only if one object has it twice', () => {
   expect(repeatedKeyGaps(join(project.root, 'keys.ts'))).toMatchObject([
-    { id: 'repeated-key', name: 'rooms', location: { line: 4 } },
+    { id: 'repeated-key', name: 'specDirectories', location: { line: 4 } },
   ]);
 });
 

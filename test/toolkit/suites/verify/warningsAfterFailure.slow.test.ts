@@ -28,7 +28,7 @@ describe.skipIf(!hasJava)('verify, after a failure,', () => {
     const vary = { Clients: ['{"c1"}', '{"c1", "c2"}'] };
     const entry = { name: 'Mixed', module: 'MCRegister', cfg: 'MCRegister.cfg', vary };
     const output = await outputOfFailure({
-      'bisim.config.ts': "export default { rooms: [{ specs: 'specs' }], parallel: 1 };",
+      'bisim.config.ts': "export default { specDirectories: [{ specs: 'specs' }], parallel: 1 };",
       'specs/models.json': { models: [], combinations: [entry] },
       'specs/MCRegister.tla': toyFiles['specs/MCRegister.tla'].replace(
         '====',

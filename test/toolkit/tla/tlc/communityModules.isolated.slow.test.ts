@@ -120,7 +120,7 @@ describe('the need for the modules', () => {
     await expect(specFiles({ ...request, community: false })).rejects.toThrow('--no-community');
     await writeFile(
       join(folder, 'bisim.config.ts'),
-      "export default { rooms: [{ specs: '.' }], community: false };",
+      "export default { specDirectories: [{ specs: '.' }], community: false };",
     );
     await expect(specFiles(request)).rejects.toThrow('community: false');
   });

@@ -15,7 +15,7 @@ import { hasJava, testJar } from '../../tlcPresent.ts';
 import { waitForExit, ToyProject } from '../../toyProject.ts';
 
 const project = new ToyProject({
-  'bisim.config.ts': "export default { rooms: [{ specs: 'specs' }], parallel: 1 };",
+  'bisim.config.ts': "export default { specDirectories: [{ specs: 'specs' }], parallel: 1 };",
   'specs/Bucket.tla': bucketSpec,
   'specs/Bucket.cfg': bucketCfg(),
 });

@@ -74,7 +74,7 @@ const recording = [
 
 export const failingFiles = {
   'bisim.config.ts':
-    "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'pure.ts' }], libraries: [] };",
+    "export default { parallel: 1, specDirectories: [{ specs: 'specs', binding: 'pure.ts' }], libraries: [] };",
   'specs/Tank.tla': spec,
   'specs/Tank.cfg': cfg,
   'specs/Low.cfg': `${cfg}INVARIANT Low`,

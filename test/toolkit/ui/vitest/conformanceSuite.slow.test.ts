@@ -41,7 +41,7 @@ beforeAll(() => {
   replaceInFile('vitest.config.mts', 'plugins:', `${externalToolkit}, plugins:`);
   write('specs/none.json', '[]');
   // Guided walks and recorded graphs have gaps, which a strict project would have to accept.
-  replaceInFile('bisim.config.ts', "strict: '0.6'", 'strict: false');
+  replaceInFile('bisim.config.ts', 'strict: true', 'strict: false');
   replaceInFile('bisim.config.ts', 'specDirectories:', 'parallel: 1, specDirectories:');
   write('package.json', '{"name":"stranger","private":true,"type":"module"}');
   mkdirSync(path('node_modules'));

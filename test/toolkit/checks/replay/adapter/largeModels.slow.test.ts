@@ -37,7 +37,7 @@ describe.skipIf(!hasJava)('guided walks through an adapter', () => {
 
   it('run from models.json, and never from the cache', { tags: 'full' }, async () => {
     const row = { model: 'Mail', cfg: 'Mail.cfg', mode: 'guided', guided: { steps: 100 } };
-    const config = { parallel: 1, rooms: [{ specs: 'mail', exec: adapter() }] };
+    const config = { parallel: 1, specDirectories: [{ specs: 'mail', exec: adapter() }] };
     mail.toy.write({
       'package-lock.json': '{}',
       'bisim.config.ts': `export default ${JSON.stringify(config)};`,

@@ -35,7 +35,7 @@ beforeAll(async () => {
   project = new ToyProject({
     ...mailFiles,
     'bisim.config.ts':
-      "export default { parallel: 1, rooms: [{ specs: 'specs', binding: 'test/mail.ts' }] };",
+      "export default { parallel: 1, specDirectories: [{ specs: 'specs', binding: 'test/mail.ts' }] };",
     'test/empty.ts': '',
   });
   if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);

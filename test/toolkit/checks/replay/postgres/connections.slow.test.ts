@@ -203,7 +203,7 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
     it('is stopped when a config imports the application', async () => {
       const files = {
         'bisim.config.ts':
-          "import './app.ts'; export default { rooms: [{ specs: '.', binding: 'binding.ts' }] };",
+          "import './app.ts'; export default { specDirectories: [{ specs: '.', binding: 'binding.ts' }] };",
       };
       const application = { client, atImport: `await ${insert}`, files };
       expect(await runApplication(server(), cwd, application, ['verify'])).toEqual({

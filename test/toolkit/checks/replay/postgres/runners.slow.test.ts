@@ -375,7 +375,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
         import { races } from './aRaces.js';
         beforeEach(() => void Object.assign(globalThis, { child: ${start}, started: (globalThis.started ?? 0) + 1 }));
         afterEach(() => void child.${stop}());
-        conformanceSuite(races, { steps: 10, gaps: { strict: '0.6' } });`,
+        conformanceSuite(races, { steps: 10, gaps: { strict: true } });`,
       });
       expect((await node(cwd, runnerArguments.Vitest)).all).toContain(`a.js:5 uses a ${kind}`);
     },
@@ -401,7 +401,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     expect(stdout).toContain(server().url);
   });
 
-  it("keeps the pass of strict: '0.5' for a value that starts a child before it asks for its database", async () => {
+  it('keeps the pass of strict: true for a value that starts a child before it asks for its database', async () => {
     const source = binding('plain').replace(
       '=> database.pool',
       "=> (execSync('true'), database).pool",

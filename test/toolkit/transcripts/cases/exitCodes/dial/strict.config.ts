@@ -1,5 +1,5 @@
 export default {
-  rooms: [{ specs: 'dial', binding: 'test/good.js' }],
+  specDirectories: [{ specs: 'dial', binding: 'test/good.js' }],
   parallel: 1,
   gaps: { strict: true },
 };
