@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, join, parse, relative, resolve } from 'node:path';
-import type { Config, LoadedConfig, ResolvedConfig } from '../../config.ts';
+import type { Config, LoadedConfig } from '../../config.ts';
 import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
 import type { SpecClosure } from '../../tla/modules/specClosure.ts';
@@ -213,7 +213,7 @@ function clusterCfgs({ config, rules }: DeclaredCluster): string[] {
 
 function describeDirectory(
   root: string,
-  { specs, binding = [], exec, harness, code = [] }: ResolvedConfig['specDirectories'][number],
+  { specs, binding = [], exec, harness, code = [] }: Config['specDirectories'][number],
   usedFiles: ReadonlySet<string>,
   specFolders: readonly string[],
 ): SpecDirectory {

@@ -1,6 +1,6 @@
 /** Reads the parts of a project's config that apply to every command, and not only to `verify`. */
 import { readFileSync } from 'node:fs';
-import type { Config, LoadedConfig, ResolvedConfig } from '../../config.ts';
+import type { Config, LoadedConfig } from '../../config.ts';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { isHashUnchanged } from '../../base/cache/contentHash.ts';
@@ -9,7 +9,7 @@ import { nearestConfig } from '../../base/io/configNames.ts';
 import { gapKinds } from '../../base/verdict/gapKinds.ts';
 
 export type ProjectSettings = Pick<
-  ResolvedConfig,
+  Config,
   'libraries' | 'community' | 'gaps' | 'specDirectories' | 'races' | 'clusters' | 'checker'
 > &
   Pick<LoadedConfig, 'declinesCommunity'>;

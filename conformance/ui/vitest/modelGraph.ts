@@ -14,13 +14,7 @@ import {
   type GraphSettings,
   type ModelCheckResult,
 } from '../../checks/modelCheck/modelGraph.ts';
-import {
-  configSchema,
-  findConfig,
-  loadConfig,
-  resolveConfig,
-  type ResolvedConfig,
-} from '../../config.ts';
+import { configSchema, findConfig, loadConfig, type Config } from '../../config.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import { actionNamesOf, modelFiles } from '../../project/config/bindingFiles.ts';
 import { projectRoot, type SpecFiles } from '../../project/config/specFiles.ts';
@@ -119,10 +113,10 @@ async function exploreModel(
   };
 }
 
-async function loadProjectConfig(root: string): Promise<ResolvedConfig> {
+async function loadProjectConfig(root: string): Promise<Config> {
   const hasConfigFile = configNames.some((name) => existsSync(join(root, name)));
   if (hasConfigFile) return (await loadConfig(findConfig(root), cacheFolder('transpiled'))).config;
-  return resolveConfig(configSchema.parse({ specDirectories: [{ specs: '.' }] }));
+  return configSchema.parse({ specDirectories: [{ specs: '.' }] });
 }
 
 /** The title of the test that reports the verdict on the model itself. */

@@ -71,15 +71,6 @@ describe('a project', () => {
     },
   );
 
-  it('is the same if its config uses the former key rooms', async () => {
-    write(projectFiles);
-    const rooms = [{ specs: 'specs', binding: 'lock.ts' }];
-    write({ 'former.config.ts': `export default ${JSON.stringify({ rooms })};\n` });
-    const { config } = await loadConfig(join(root, 'former.config.ts'));
-    expect(config.specDirectories).toEqual(rooms);
-    expect(config).toEqual((await loadConfig(findConfig(root))).config);
-  });
-
   it('links models to their bindings and mutants to their models', async () => {
     const { models, mutants } = await load();
     expect(models.map(({ name, binding: modelBinding }) => [name, modelBinding?.path])).toEqual([
@@ -123,9 +114,9 @@ describe('a project', () => {
 const invalidProjects: [string, Record<string, unknown>, string][] = [
   ['the config is empty', { 'bisim.config.ts': 'export default {};\n' }, 'specDirectories'],
   [
-    'spec directories are listed under both keys',
-    { 'bisim.config.ts': `export default { specDirectories: [], rooms: [{ specs: 'specs' }] };\n` },
-    'rooms is the former name of specDirectories',
+    'spec directories are listed under `rooms`',
+    { 'bisim.config.ts': `export default { gaps: {}, rooms: [{ specs: 'specs' }] };\n` },
+    'Unrecognized key: "rooms"',
   ],
   ['a key is misspelt', { 'bisim.config.ts': configText([{ spec: 'specs' }]) }, 'spec'],
   ['the config does not parse', { 'bisim.config.ts': 'export default {{;\n' }, 'cannot be loaded'],
