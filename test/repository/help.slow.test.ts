@@ -95,10 +95,8 @@ describe.each(programs)('the help of $name', (program) => {
     });
 
     it('lists every flag once, the common ones first, and names their values', () => {
-      const listed = flagKeysIn(help().split('Older spellings')[0]!);
-      const flags = Object.entries<{ hidden?: boolean }>(target.parameters.flags ?? {});
-      const current = flags.filter(([, { hidden }]) => hidden !== true).map(([key]) => key);
-      expect(listed.toSorted()).toEqual(current.sort());
+      const listed = flagKeysIn(help());
+      expect(listed.toSorted()).toEqual(Object.keys(target.parameters.flags ?? {}).sort());
       expect(listed.slice(0, common.length)).toEqual(common);
       expect(help()).not.toMatch(/^ {2}--(?!null)\S+ VALUE/m);
     });

@@ -155,7 +155,7 @@ describe.skipIf(!hasJava)('goals', () => {
     { tags: 'full' },
     async () => {
       const args = 'pure.ts --trace short.itf.json --trace long.itf.json';
-      expect(await replay(`${args} --parallel 2`, ['AtTop'])).toMatchObject({
+      expect(await replay(`${args} --workers 2`, ['AtTop'])).toMatchObject({
         exitCode: 0,
         missed: [],
       });

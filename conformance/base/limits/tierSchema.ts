@@ -14,7 +14,7 @@ export function withStoredTierKeys<Settings>(
   if (typeof settings !== 'object' || settings === null || !('default' in settings))
     return settings;
   if ('fast' in settings)
-    context.addIssue('`fast` is the earlier name of `default`; keep only one of them');
+    context.addIssue('`fast` and `default` are the same tier; keep only one of them');
   const { default: fast, ...others } = settings;
   return { ...others, fast } as Settings;
 }

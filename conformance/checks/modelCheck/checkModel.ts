@@ -376,7 +376,7 @@ class ResultCache {
       statesMax: options.statesMax,
       specKind: options.specKind,
       checker: options.checker ?? 'both',
-      secondOpinion: options.secondOpinion ?? true,
+      prefersTlc: options.prefersTlc ?? false,
       comparesGraphs: output === 'graph' && options.comparesGraphs === true,
       coverage: options.coverage,
       alias: options.alias ?? true,

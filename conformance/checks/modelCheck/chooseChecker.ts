@@ -32,8 +32,8 @@ export const followsLogReason = 'the spec follows a log';
 export const engineOffReason = 'the engine was switched off';
 
 export function selectedChecker(options: ModelCheckOptions): Checker {
-  const { checker = 'both', secondOpinion = true } = options;
-  return checker !== 'engine' && secondOpinion !== true ? 'tlc' : checker;
+  const { checker = 'both', prefersTlc = false } = options;
+  return checker !== 'engine' && prefersTlc ? 'tlc' : checker;
 }
 
 export function chooseChecker(
@@ -44,7 +44,6 @@ export function chooseChecker(
   if (budget) return { type: 'sampled', budget };
   if (options.statesMax !== undefined) return { type: 'limited' };
   if (checker === 'engine') return { type: 'engine' };
-  // `secondOpinion: false` also selects TLC, but has always allowed the engine to replace it.
   const mayReplaceTlc = checker !== 'tlc';
   if (tlcLimitation !== undefined)
     return { type: mayReplaceTlc ? 'hosted' : 'none', reason: tlcLimitation };

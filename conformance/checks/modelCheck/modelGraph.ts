@@ -220,13 +220,12 @@ function projectCheckArguments(
 ): [SpecFiles, FullCheckOptions] {
   const [files, settings] = projectModelInputs(request);
   const { replay, tours, mode, expect, reach } = request.model.row;
-  const { secondOpinion, engineTimeoutMs, comparesGraphs, limits, root } = request.context;
+  const { engineTimeoutMs, comparesGraphs, limits, root } = request.context;
   const options: FullCheckOptions = {
     ...toCheckOptions(settings),
     ...((replay || tours) && mode !== 'simulate' && { output: 'graph', forReplay: true }),
     cwd: root,
     ...(effort !== 'none' && { reach }),
-    secondOpinion,
     comparesGraphs,
     gapPolicy: request.context.gapPolicy,
     expectsViolation: expect.verdict === 'violation',

@@ -310,10 +310,7 @@ async function confirmViolation(outcome: TlcOutcome, context: CheckContext): Pro
     ...options.files,
     ...jarAndSignal(options),
     cfg: model.cfg,
-    isTlcOnly:
-      options.checker === 'tlc' ||
-      options.secondOpinion === false ||
-      options.allowOverrides === true,
+    isTlcOnly: options.checker === 'tlc' || options.allowOverrides === true,
     // A Java override may differ from the definition that the engine would evaluate.
     namesProperty: options.explain !== false && options.allowOverrides !== true,
     ...(simulationOptions(options) && { repeatSimulation }),

@@ -38,11 +38,6 @@ export interface RunContext {
   readonly consequences?: boolean | undefined;
   /** Whether the graphs of the engine and TLC are compared as a whole even if they are large. */
   readonly comparesGraphs?: boolean;
-  /**
-   * Whether the engine gives a second opinion on models and spec mutants. If false, only TLC checks
-   * them.
-   */
-  readonly secondOpinion?: boolean | undefined;
   /** Replaces the default time limit for the engine's second opinion on TLC's verdict. */
   readonly engineTimeoutMs?: number | undefined;
   /** Whether a reporter draws state graphs, in which case small graphs must be retained in full. */

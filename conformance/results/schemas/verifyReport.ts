@@ -251,8 +251,8 @@ export const verifyReportSchema = z.object({
   /** The value of `--shard`, such as `2/4`. */
   shard: z.string().optional(),
   /**
-   * The value of `--tier`. `fast` includes `first`, `long` includes `fast`, and `rest` is `fast`
-   * without `first`. Absent if the run could not start.
+   * The value of `--tier`, with `fast` for `default`. `fast` includes `first`, `long` includes `fast`,
+   * and `rest` is `fast` without `first`. Absent if the run could not start.
    */
   tier: z.enum(tierSelections).optional(),
   /** What the tier left out, which the verdict does not cover. `skipped` names each check. */

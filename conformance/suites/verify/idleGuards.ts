@@ -81,8 +81,7 @@ async function measure(
 ): Promise<Measurement | string> {
   const { model, context, cache, tools } = request;
   if (context.tlc === undefined) return 'there is no Java to parse the spec';
-  if (context.checker === 'tlc' || context.secondOpinion === false)
-    return 'only TLC was selected as the checker';
+  if (context.checker === 'tlc') return 'only TLC was selected as the checker';
   if (!isRepeatable(model)) return 'the spec depends on randomness, time or the machine';
   if (exploration.facts!.distinct > recordedStatesMax)
     return `more than ${recordedStatesMax} states`;

@@ -67,7 +67,6 @@ export interface VerifyRequest {
   readonly record: boolean;
   readonly baseline?: BaselineUpdate | undefined;
   readonly checker?: RunContext['checker'];
-  readonly secondOpinion?: boolean | undefined;
   readonly engineTimeoutMs?: number | undefined;
   readonly jar?: string;
   readonly signal: AbortSignal;
@@ -211,7 +210,6 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
     baselineUpdate: options.baseline,
     consequences: options.consequences,
     comparesGraphs: options.tier === 'long' || options.record,
-    secondOpinion: options.secondOpinion,
     engineTimeoutMs: options.engineTimeoutMs,
     pictures: options.pictures,
     ...(jar === undefined

@@ -13,7 +13,7 @@ import {
   parsed,
   reachFlag,
   repeatable,
-  secondOpinionFlags,
+  checkerFlags,
   seconds,
   seed,
   specArgument,
@@ -121,7 +121,7 @@ const flags = {
     memoryFlag('a quarter of system memory'),
     'With --budget or --steps, the main thread takes 200 and each worker at least 260, and the default is at most 330 per worker or 1000 in all, whichever is more',
   ),
-  ...secondOpinionFlags,
+  ...checkerFlags,
   allowOverrides: toggle(
     'Allow TLC to run Java operator overrides (classes and jars next to the spec), which ' +
       'can write files and start programs; use only with trusted specs',

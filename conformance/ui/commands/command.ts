@@ -15,7 +15,6 @@ import type { Reporter, Sinks } from '../reporters/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../reporters/reporters.ts';
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
 import type { FlagsOf } from './options.ts';
-import { withCurrentNames, withDeclaredKeys, type SpellingTable } from './spellings.ts';
 import { onTerminationSignal } from '../../base/io/signals.ts';
 import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
 import type { InputListener } from '../../project/config/inputListener.ts';
@@ -117,12 +116,10 @@ interface CommandDefinition<FlagTable> {
 
 export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable>): Subcommand {
   const { name, brief, fullDescription, positional, flags, load } = definition;
-  const namedFlags = withCurrentNames(flags as SpellingTable);
   const loader = async () => {
     const body = await load();
     type ParsedFlags = FlagsOf<FlagTable> & CommandFlags;
-    return function (this: CliContext, given: ParsedFlags, ...rest: [string, ...string[]]) {
-      const flagValues = withDeclaredKeys(given, namedFlags);
+    return function (this: CliContext, flagValues: ParsedFlags, ...rest: [string, ...string[]]) {
       return runCommand(name, flagValues, this, (context) => {
         const { cwd } = context;
         const request = flagModelRequest(
@@ -138,7 +135,7 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
   };
   const { verbose: _, ...utilityFlags } = commandFlags;
   const shared = utilities.has(name) ? utilityFlags : commandFlags;
-  const parameters = { positional, flags: { ...shared, ...namedFlags } };
+  const parameters = { positional, flags: { ...shared, ...flags } };
   // The cast is needed because Stricli derives the table's type from the parsed flags, the reverse
   // of `FlagsOf`.
   return buildCommand({ docs: { brief, fullDescription }, parameters, loader } as never);

@@ -6,7 +6,6 @@ import {
   type CommandContext,
 } from '@stricli/core';
 import { completionScript, shells, type Shell } from './completionScript.ts';
-import { inCurrentSpelling, isHiddenFlag, type SpellingTable } from './spellings.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 
 export const completionCommand = buildCommand<Record<never, never>, [Shell?], CommandContext>({
@@ -48,15 +47,14 @@ function parseShell(input: string): Shell {
 export async function listCompletions(
   application: Application<CommandContext>,
   words: readonly string[],
-  flags: SpellingTable,
 ): Promise<string> {
   const { stdout, stderr, env } = process;
-  const proposals = await proposeCompletions(application, inCurrentSpelling(words, flags), {
+  const proposals = await proposeCompletions(application, words, {
     process: { stdout, stderr, env },
   });
   // Stricli proposes both `--help-all` and `--helpAll`.
   return proposals
-    .filter(({ completion }) => completion !== '--helpAll' && !isHiddenFlag(completion, flags))
+    .filter(({ completion }) => completion !== '--helpAll')
     .map(({ completion }) => `${completion}\n`)
     .join('');
 }

@@ -15,7 +15,6 @@ import {
   withDefault,
   type FlagsOf,
   modelFlags,
-  renamedTo,
 } from './options.ts';
 import { delayOptimization } from './v8Tuning.ts';
 
@@ -31,10 +30,7 @@ const flags = {
   ),
   steps: integer(1, 1e9, 'Total number of steps of all random paths (default: 10000)'),
   seed: withDefault('1', seed('Random seed for the choice of paths')),
-  parallel: renamedTo(
-    'workers',
-    withDefault('1', integer(1, 256, 'Number of threads that replay in parallel')),
-  ),
+  workers: withDefault('1', integer(1, 256, 'Number of threads that replay in parallel')),
   timeout: timeoutFlag(),
   memory: memoryFlag(),
   ...jarFlags,

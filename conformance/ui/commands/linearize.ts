@@ -16,7 +16,6 @@ import {
   toggle,
   withDefault,
   modelFlags,
-  renamedTo,
   withDetails,
 } from './options.ts';
 
@@ -64,15 +63,12 @@ const flags = {
     ),
     'The command’s description lists them all',
   ),
-  limit: renamedTo(
-    'timeout',
-    withDetails(
-      text(
-        'DURATION',
-        'Time limit per file, such as 500ms, 10s or 2m (default: none; 10s for transactions and session guarantees)',
-      ),
-      'A plain number means seconds. Exceeding the limit makes the result inconclusive',
+  timeout: withDetails(
+    text(
+      'DURATION',
+      'Time limit per file, such as 500ms, 10s or 2m (default: none; 10s for transactions and session guarantees)',
     ),
+    'A plain number means seconds. Exceeding the limit makes the result inconclusive',
   ),
   recover: toggle(
     'Ignore a truncated last line instead of rejecting the file; pending operations get ' +

@@ -17,7 +17,6 @@ import {
   withDefault,
   type FlagsOf,
   modelFlags,
-  renamedTo,
   withDetails,
 } from './options.ts';
 import { delayOptimization } from './v8Tuning.ts';
@@ -35,9 +34,10 @@ const flags = {
   ),
   max: integer(1, 1_000_000, 'Maximum number of mutants, sampled using --seed (default: all)'),
   seed: withDefault('1', seed('Random seed for the sample taken by --max')),
-  parallel: renamedTo(
-    'workers',
-    integer(1, 64, 'Number of mutants to test in parallel (default: one per CPU core, at most 4)'),
+  workers: integer(
+    1,
+    64,
+    'Number of mutants to test in parallel (default: one per CPU core, at most 4)',
   ),
   timeout: withDefault(
     `${defaultLimits.mutantTimeoutMs / 1000}`,

@@ -59,9 +59,6 @@ export const repeatable = <Flag>(flag: Flag) => ({ ...flag, variadic: true as co
 /** Adds the sentences that only `--help-all` and the manual show. */
 export const withDetails = <Flag>(flag: Flag, details: string) => ({ ...flag, details });
 
-/** The flag's key, which was released as its name, keeps working. See spellings.ts. */
-export const renamedTo = <Flag>(name: string, flag: Flag) => ({ ...flag, renamedTo: name });
-
 export const reachFlag = (subject: string) =>
   repeatable(
     text(
@@ -243,29 +240,14 @@ export const checkerFlag = choice(
   'Which model checker to use: Bisim’s own engine, TLC, or both. auto is like both, but TLC confirms only a sample of a large safety model (default: the config’s checker, or else auto for check and both for other commands)',
 );
 
-export const secondOpinionFlags = {
+export const checkerFlags = {
   checker: checkerFlag,
-  secondOpinion: {
-    ...optionalToggle(
-      'Check safety with Bisim’s own engine as well as with TLC. Use --checker instead (default: on)',
-    ),
-    hidden: true,
-  },
   engineTimeout: parsed(
     'SECONDS',
     seconds,
     'With both checkers, the engine’s time limit in seconds, per model; when it expires, TLC’s verdict stands (default: until TLC has finished)',
   ),
 } as const;
-
-export function rejectContradictedChecker({
-  checker,
-  secondOpinion,
-}: Pick<FlagsOf<typeof secondOpinionFlags>, 'checker' | 'secondOpinion'>): void {
-  if ((checker !== 'both' && checker !== 'auto') || secondOpinion !== false) return;
-  const message = `--no-second-opinion contradicts --checker ${checker}`;
-  throw new UsageError('flags', message, 'Use only one of them.');
-}
 
 /** Parses INDEX/COUNT, where `2/4` is the second of four shards. */
 export function parseShard(input: string): Shard {

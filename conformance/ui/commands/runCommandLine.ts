@@ -19,11 +19,19 @@ import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import { lastLine } from '../../report/text/outcomeText.ts';
 import { usesColour } from '../../report/text/progress.ts';
 import type { CliContext, Startup } from './command.ts';
-import { flagName, inCurrentSpelling, isHiddenFlag, type SpellingTable } from './spellings.ts';
+import { flagName } from './flagName.ts';
 import { subcommandsFor } from './subcommands.ts';
 
+/** Flags that are suggested for a word of similar meaning, and not only for one of similar spelling. */
+const synonyms = new Map([
+  ['parallel', 'workers'],
+  ['limit', 'timeout'],
+  ['second-opinion', 'checker'],
+  ['no-second-opinion', 'checker'],
+]);
+
 /** Messages for a command line that cannot be parsed. Each gives the next step, and none a stack trace. */
-const commandText = (helpAdvice: string, flags: SpellingTable): ApplicationText => ({
+const commandText = (helpAdvice: string, flags: object): ApplicationText => ({
   ...text_en,
   noCommandRegisteredForInput: (input) =>
     formatUsageError(
@@ -37,8 +45,9 @@ const commandText = (helpAdvice: string, flags: SpellingTable): ApplicationText 
     const text = formatMessageForArgumentScannerError(exception, {
       // Stricli suggests the keys of the table, such as `saveTest`.
       FlagNotFoundError: ({ input, corrections, aliasName }) => {
-        const names = corrections.map(flagName).filter((name) => !isHiddenFlag(name, flags));
-        const bareNames = names.map((name) => name.slice('--'.length));
+        const synonym = synonyms.get(input);
+        const keys = synonym !== undefined && synonym in flags ? [synonym] : corrections;
+        const bareNames = keys.map((key) => flagName(key).slice('--'.length));
         return new FlagNotFoundError(input, bareNames, aliasName).message;
       },
       ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, input, exception: cause }) => {
@@ -111,9 +120,9 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
   markBindingsAsIdle();
   const [name = ''] = args;
   const routes = await subcommandsFor(name);
-  const command = Object.hasOwn(routes, name) ? `bisim ${name}` : 'bisim';
-  const flagsOf = (word = ''): SpellingTable =>
-    Object.hasOwn(routes, word) ? (routes[word]!.parameters.flags ?? {}) : {};
+  const subcommand = Object.hasOwn(routes, name) ? routes[name] : undefined;
+  const command = subcommand ? `bisim ${name}` : 'bisim';
+  const flags = subcommand?.parameters.flags ?? {};
   const application = buildApplication<CliContext>(
     buildRouteMap({
       routes,
@@ -126,7 +135,7 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
         caseStyle: 'convert-camel-to-kebab',
         disableAnsiColor: process.env['NO_COLOR'] !== undefined,
       },
-      localization: { text: commandText(`Run ${command} --help for usage.`, flagsOf(name)) },
+      localization: { text: commandText(`Run ${command} --help for usage.`, flags) },
     },
     {
       help: { flag: { ...helpFlag('common'), aliases: ['h'], defaultForRouteMap: true } },
@@ -140,10 +149,9 @@ export async function runCommandLine(args: readonly string[], startup?: Startup)
   const stricliProcess: StricliProcess = { stdout, stderr, env };
   if (await isCompletionRequest(args[0])) {
     const { listCompletions } = await import('./completion.ts');
-    stdout.write(await listCompletions(application, args.slice(1), flagsOf(args[1])));
+    stdout.write(await listCompletions(application, args.slice(1)));
   } else {
-    const words = inCurrentSpelling(args, flagsOf(name));
-    await run(application, words, { process: stricliProcess, startup, args });
+    await run(application, args, { process: stricliProcess, startup, args });
   }
   // Stricli uses negative exit codes for an unknown command or flag. Report those as usage errors.
   if (!stricliProcess.exitCode) return;

@@ -31,7 +31,7 @@ export async function runCoverage(
   context: CommandEnvironment,
 ): Promise<Outcome> {
   const startedAt = performance.now();
-  const { config, trace = [], timeout, memory, ...rest } = flags;
+  const { config, trace = [], timeout, memory, workers, ...rest } = flags;
   validateArguments(paths, flags);
   const { signal, cwd: from, environment, modelFlags } = context;
   const inputs = [paths, config ?? [], trace].flat();
@@ -46,6 +46,7 @@ export async function runCoverage(
       progress.started(boundModel.binding.name);
       const result = await coverBinding(boundModel, {
         ...rest,
+        parallel: workers,
         from,
         signal,
         files: trace,

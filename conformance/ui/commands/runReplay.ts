@@ -130,9 +130,9 @@ async function replayNamed(
   const onOutput = flags.debug
     ? (text: string) => void context.progress.write(terminalLines(text))
     : undefined;
-  const { jar, parallel: processes } = flags;
+  const { jar, workers: processes } = flags;
   return withAdapter({ ...adapter, files, processes, jar, signal, onOutput }, (boundModel) =>
-    replayOpened(boundModel, { ...flags, parallel: 1 }, context),
+    replayOpened(boundModel, { ...flags, workers: 1 }, context),
   );
 }
 
@@ -168,7 +168,16 @@ async function replayOpened(
   flags: OpenedFlags,
   context: CommandEnvironment,
 ): Promise<Outcome> {
-  const { trace, timeout, memory, budget, saveTest: testFile, leavesHistories, ...rest } = flags;
+  const {
+    trace,
+    timeout,
+    memory,
+    budget,
+    workers,
+    saveTest: testFile,
+    leavesHistories,
+    ...rest
+  } = flags;
   const { signal, cwd: from, environment } = context;
   const traceFiles = (trace ?? []).map((file) => resolve(from, file));
   noteReplay(context.inputs, boundModel, traceFiles);
@@ -179,6 +188,7 @@ async function replayOpened(
   try {
     const replayed = await replayBoundModel(boundModel, {
       ...rest,
+      parallel: workers,
       from,
       signal,
       keepsThread: context.inputs !== undefined,

@@ -8,12 +8,11 @@ import {
   integer,
   jarFlags,
   projectConfig,
-  secondOpinionFlags,
+  checkerFlags,
   shard,
   text,
   toggle,
   type FlagsOf,
-  renamedTo,
   withDetails,
 } from './options.ts';
 import { delayOptimization, tuneForWorkers } from './v8Tuning.ts';
@@ -29,16 +28,13 @@ const flags = {
     false,
   ),
   pruneBaseline: toggle('Remove the entries that no longer occur from the baseline', false),
-  tier: {
-    ...withDetails(
-      choice(
-        ['first', 'rest', 'default', 'long'],
-        'Which checks to run: first is a quick part of the default tier, rest is its other part, and long adds the large models',
-      ),
-      'Without this flag, the default tier runs, and so does any check that --only names',
+  tier: withDetails(
+    choice(
+      ['first', 'rest', 'default', 'long'],
+      'Which checks to run: first is a quick part of the default tier, rest is its other part, and long adds the large models',
     ),
-    formerValues: { fast: 'default' },
-  },
+    'Without this flag, the default tier runs, and so does any check that --only names',
+  ),
   config: projectConfig,
   only: withDetails(
     text('TEXT', 'Run only the checks whose name or spec directory contains this text'),
@@ -50,15 +46,12 @@ const flags = {
   ),
   consequences: consequencesFlag,
   shard,
-  parallel: renamedTo(
-    'workers',
-    integer(
-      1,
-      parallelMax,
-      'Number of tasks to run at once (default: parallel in the config, or as many as the cores and the memory allow)',
-    ),
+  workers: integer(
+    1,
+    parallelMax,
+    'Number of tasks to run at once (default: parallel in the config, or as many as the cores and the memory allow)',
   ),
-  ...secondOpinionFlags,
+  ...checkerFlags,
   ...jarFlags,
   watch: withDetails(
     toggle('Verify again whenever the code, a spec or the config changes', false),

@@ -56,17 +56,6 @@ function commandSection(command: CommandDescription, shared: readonly HelpRow[])
   ];
 }
 
-function olderSpellingsTable(commands: readonly CommandDescription[]): string {
-  const texts = new Map(commands.flatMap(({ olderSpellings }) => olderSpellings));
-  const rows = [...texts].map(([term, text]) => {
-    const users = commands.filter(({ olderSpellings }) =>
-      olderSpellings.some(([other]) => other === term),
-    );
-    return [code(term), users.map(({ name }) => code(name)).join(', '), prose(text)];
-  });
-  return table(['Spelling', 'Commands', 'Meaning'], rows);
-}
-
 export async function commandRegions(): Promise<Regions> {
   const routes = await subcommandsFor(undefined);
   const groups = Object.entries(programHelp.groups).map(([title, group]) => ({
@@ -85,6 +74,5 @@ export async function commandRegions(): Promise<Regions> {
     ),
     commands: commands.flatMap((command) => commandSection(command, shared)).join('\n\n'),
     'shared flags': flagTable('Flag', shared),
-    'older spellings': olderSpellingsTable(commands),
   };
 }

@@ -138,8 +138,8 @@ describe.skipIf(!hasJava)("a user's text changes no advice, command or place", (
   });
 
   it.each([
-    'bisim replay throws.js --parallel 1',
-    'bisim replay returns.js --parallel 1',
+    'bisim replay throws.js --workers 1',
+    'bisim replay returns.js --workers 1',
     'bisim verify --checker engine',
     'bisim fuzz cluster.js',
     'bisim validate dial/Dial.tla log.ndjson',

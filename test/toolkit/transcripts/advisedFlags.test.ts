@@ -1,6 +1,6 @@
 /** A next step may name only the flags of the command that was run, or of one that its sentence names. */
 import { expect, it } from 'vitest';
-import { flagName } from '../../../conformance/ui/commands/spellings.ts';
+import { flagName } from '../../../conformance/ui/commands/flagName.ts';
 import { subcommandsFor } from '../../../conformance/ui/commands/subcommands.ts';
 import { gapTables } from '../base/verdict/gapTables.ts';
 import { storedCalls, type StoredCall } from './runner/storedCalls.ts';

@@ -22,7 +22,6 @@ export function budgetOfFlags(flags: CheckFlags): SampleBudget | undefined {
     '--liveness final': flags.liveness === 'final',
     '--allow-overrides': flags.allowOverrides,
     '--checker tlc': flags.checker === 'tlc',
-    '--no-second-opinion': flags.secondOpinion === false,
     '--engine-timeout': flags.engineTimeout,
     'a shorter --timeout': timeout < (budget ?? 0),
   };

@@ -31,7 +31,6 @@ import { concludeAgain } from '../../../base/verdict/conclude.ts';
 import { mergeFindings, type Findings } from '../../../base/verdict/findings.ts';
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
-import { rejectContradictedChecker } from '../options.ts';
 import { budgetOfFlags, keptFlags } from './budgetFlags.ts';
 import { createChecksProgress } from './checkProgress.ts';
 import {
@@ -154,7 +153,6 @@ function rejectConflictingFlags(flags: CheckFlags): void {
   const reject = (message: string, advice: string): never => {
     throw new UsageError('flags', message, advice);
   };
-  rejectContradictedChecker(flags);
   if (simulate && dfid !== undefined)
     reject('--simulate and --dfid are different kinds of search', 'Use only one of them.');
   if (dfid !== undefined && (workers ?? 1) !== 1) {
@@ -216,7 +214,6 @@ function toCheckOptions(
     ...(flags.deadlock === undefined ? {} : { deadlock: flags.deadlock }),
     ...(flags.coverage === undefined ? {} : { coverage: flags.coverage }),
     ...(flags.jar === undefined ? {} : { jar: { jar: flags.jar } }),
-    secondOpinion: flags.secondOpinion ?? true,
     ...(flags.engineTimeout === undefined ? {} : { engineTimeoutMs: flags.engineTimeout * 1000 }),
     ...(flags.allowOverrides ? { allowOverrides: true } : {}),
     ...(!flags.cache ? {} : { cache: new Cache() }),

@@ -5,7 +5,7 @@
  * `bisim/internal/help`. That entry is not part of the public API.
  */
 import { wrapWords } from '../../../base/text/wrapWords.ts';
-import { flagName, type FlagSpellings } from '../spellings.ts';
+import { flagName } from '../flagName.ts';
 
 /** What a command's help needs beyond its Stricli definition. */
 export interface CommandHelp {
@@ -29,7 +29,7 @@ export interface ProgramHelp {
 }
 
 /** The parts of Stricli's definitions that the help reads. */
-interface Flag extends FlagSpellings {
+interface Flag {
   readonly kind: string;
   readonly brief: string;
   readonly details?: string;
@@ -115,7 +115,6 @@ export interface CommandDescription extends Pick<CommandHelp, 'examples' | 'page
   readonly briefFlags: readonly HelpRow[];
   readonly commonFlags: readonly HelpRow[];
   readonly otherFlags: readonly HelpRow[];
-  readonly olderSpellings: readonly HelpRow[];
 }
 
 export function describeCommand(
@@ -137,9 +136,8 @@ export function describeCommand(
     briefFlags: common.map((key) => flagRow(key, flags[key]!)),
     commonFlags: common.map((key) => detailedFlagRow(key, flags[key]!)),
     otherFlags: Object.entries(flags)
-      .filter(([key, { hidden }]) => !common.includes(key) && hidden !== true)
+      .filter(([key]) => !common.includes(key))
       .map(([key, flag]) => detailedFlagRow(key, flag)),
-    olderSpellings: Object.entries(flags).flatMap(([key, flag]) => olderSpellingRows(key, flag)),
     page,
   };
 }
@@ -161,7 +159,6 @@ function commandHelp(command: CommandDescription, extent: 'common' | 'all'): str
     ...opening,
     titled('Common flags:', commonFlags),
     titled(commonFlags.length > 0 ? 'Other flags:' : 'Flags:', command.otherFlags),
-    titled('Older spellings, which still work:', command.olderSpellings),
     ...paragraphs,
     [manual],
   ]);
@@ -231,18 +228,6 @@ function flagRow(key: string, flag: Flag): HelpRow {
 function detailedFlagRow(key: string, flag: Flag): HelpRow {
   const [term, text] = flagRow(key, flag);
   return [term, flag.details === undefined ? text : `${text}. ${flag.details}`];
-}
-
-function olderSpellingRows(key: string, flag: Flag): HelpRow[] {
-  if (flag.hidden === true) return [detailedFlagRow(key, flag)];
-  const name = flagName(key);
-  const rows = Object.entries(flag.formerValues ?? {}).map(([former, current]): HelpRow => [
-    `${name} ${former}`,
-    `The same as ${name} ${current}`,
-  ]);
-  if (flag.formerName !== undefined)
-    rows.push([flagSyntax(flag.formerName, flag), `The same as ${name}`]);
-  return rows;
 }
 
 /** A term that is too long for its column gets a line of its own. */

@@ -50,7 +50,7 @@ export async function runMutate(
       code: mutatesBoth || flags.code,
       max,
       ...(jar !== undefined && { jar }),
-      parallel: flags.parallel,
+      parallel: flags.workers,
       timeoutMs: timeout * 1_000,
       memoryMb: flags.memory,
       onTotal: (total) =>

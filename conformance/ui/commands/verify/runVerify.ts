@@ -17,7 +17,6 @@ import {
   type VerifyRequest,
 } from '../../../suites/verify/verify.ts';
 import type { CommandEnvironment } from '../command.ts';
-import { rejectContradictedChecker } from '../options.ts';
 import type { VerifyFlags } from '../verify.ts';
 import { progressPrinter } from '../../../report/text/verifyProgressText.ts';
 
@@ -38,7 +37,6 @@ export async function runVerify(
 }
 
 export function rejectConflictingFlags(flags: VerifyFlags): void {
-  rejectContradictedChecker(flags);
   if (flags.baseline && flags.pruneBaseline) {
     const message = '--baseline cannot be combined with --prune-baseline';
     throw new UsageError('flags', message, 'Keep only one of these flags.');
@@ -70,10 +68,9 @@ function verifyWith(
     bail: flags.bail,
     consequences: flags.consequences,
     shard: flags.shard,
-    parallel: flags.parallel,
+    parallel: flags.workers,
     from: cwd,
     checker: flags.checker,
-    secondOpinion: flags.secondOpinion,
     engineTimeoutMs: flags.engineTimeout && flags.engineTimeout * 1000,
     ...(config === undefined ? {} : { config }),
     ...(only === undefined ? {} : { only: only.endsWith('.cfg') ? cfgStem(only) : only }),

@@ -138,7 +138,7 @@ describe('a user-defined model', () => {
   });
 
   it('that exceeds the time limit leaves the history undecided', async () => {
-    const child = spawnHangingCheck('--limit', '50ms');
+    const child = spawnHangingCheck('--timeout', '50ms');
     child.stdout.resume();
 
     expect(await once(child, 'close')).toEqual([4, null]);
@@ -157,7 +157,7 @@ describe('a user-defined model', () => {
         JSON.stringify({ history: [{ key: null, ...history[0], value, result: null }] });
       writeFileSync(join(folder, 'two.jsonl'), `${line(1)}\n${line(9)}\n`);
       const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
-      const args = [cli, 'linearize', 'two.jsonl', '--model', './sometimes.ts', '--limit', '1s'];
+      const args = [cli, 'linearize', 'two.jsonl', '--model', './sometimes.ts', '--timeout', '1s'];
       const child = spawn(process.execPath, args, { cwd: folder, stdio: 'ignore' });
 
       expect(await once(child, 'close')).toEqual([1, null]);
@@ -195,7 +195,7 @@ describe('a user-defined model', () => {
       'slow.jsonl',
       '--model',
       './slow.ts',
-      '--limit',
+      '--timeout',
       limit,
       '--json',
     ];

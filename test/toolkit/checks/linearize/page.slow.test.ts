@@ -78,7 +78,7 @@ describe('the pages on histories', () => {
       files: ['run.jsonl'],
       model: 'kv',
       consistency: 'linearizable',
-      limit: '10s',
+      timeout: '10s',
     };
     const { signal } = new AbortController();
     const html = 'run.html';

@@ -28,8 +28,7 @@ it.each<[Partial<ModelCheckOptions>, ModelFeatures, CheckerChoice]>([
   [{ checker: 'both' }, plain, both],
   [{ checker: 'engine' }, beyondTlc, { type: 'engine' }],
   [{ checker: 'tlc' }, readsLog, tlcAlone],
-  [{ secondOpinion: false }, plain, tlcFirst],
-  [{ secondOpinion: 'counterexamples' }, plain, tlcFirst],
+  [{ prefersTlc: true }, plain, tlcFirst],
   [{ allowOverrides: true }, plain, overridden],
   [{ mode: { simulate } }, plain, otherOrder],
   [{ mode: { dfid: 3 } }, plain, otherOrder],
@@ -37,7 +36,7 @@ it.each<[Partial<ModelCheckOptions>, ModelFeatures, CheckerChoice]>([
   [{ statesMax: 0 }, beyondTlc, { type: 'limited' }],
 
   [{}, beyondTlc, { type: 'hosted', reason }],
-  [{ secondOpinion: false }, beyondTlc, { type: 'hosted', reason }],
+  [{ prefersTlc: true }, beyondTlc, { type: 'hosted', reason }],
   [{ checker: 'tlc' }, beyondTlc, { type: 'none', reason }],
 
   [{ specKind: 'trace' }, readsLog, { type: 'hosted', reason: followsLogReason }],

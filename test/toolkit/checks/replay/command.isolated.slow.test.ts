@@ -147,7 +147,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     { tags: 'full' },
     async () => {
       const unsharded = (
-        await replayWithCli('test/running.ts', '--mode', 'tours', '--parallel', '2')
+        await replayWithCli('test/running.ts', '--mode', 'tours', '--workers', '2')
       ).report;
       expect(unsharded).toMatchObject({ verdict: 'ok', replayed: unsharded.edges });
       const boundFiles = await bindingFiles({ path: 'test/running.ts', from: project.root });

@@ -150,7 +150,7 @@ const flags = {
   spec: false,
   code: false,
   seed: 1,
-  parallel: 2,
+  workers: 2,
   timeout: 60,
   memory: 512,
   cache: false,
@@ -331,7 +331,7 @@ describe('a mutation run', () => {
 
   it('that is interrupted gives no verdict', async () => {
     const controller = new AbortController();
-    const running = mutate({ spec: true, parallel: 1 }, controller.signal);
+    const running = mutate({ spec: true, workers: 1 }, controller.signal);
     setImmediate(() => controller.abort());
     const outcome = await running.catch((error: unknown) => error);
     if (outcome instanceof Error) expect(outcome.message).toMatch(/interrupt/);

@@ -75,7 +75,7 @@ const bisim = (...args: string[]) =>
   ]);
 
 async function verify(...flags: string[]) {
-  const { stdout } = await bisim('verify', '--json', '--parallel=1', ...flags);
+  const { stdout } = await bisim('verify', '--json', '--workers=1', ...flags);
   const report = verifyReportSchema.parse(JSON.parse(stdout));
   const isUnchanged = (): boolean => read(baselineFile) === files[baselineFile];
   return { ...report, open: report.gaps?.filter(isOpen) ?? [], isUnchanged };

@@ -152,7 +152,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     async () => {
       const uncachedProject = new ToyProject({ 'specs/mutants.json': [specMutant] });
       uncachedProject.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
-      const args = ['--only', 'whole', '--no-second-opinion', '--tier', 'long'];
+      const args = ['--only', 'whole', '--checker', 'tlc', '--tier', 'long'];
       const { report } = await verifyInProcess(uncachedProject, args, await writeHarness()).finally(
         () => uncachedProject.remove(),
       );
@@ -163,7 +163,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     },
   );
 
-  const onlyHarness = (threads: number) => ['--only', 'whole', '--parallel', String(threads)];
+  const onlyHarness = (threads: number) => ['--only', 'whole', '--workers', String(threads)];
 
   it(
     'gives the same report on any number of threads, also if runs fail out of order',
@@ -176,7 +176,7 @@ describe.skipIf(!hasJava)('a harness', () => {
         return { counts: { [seed]: 1 }, failure: seed % 2 === 0 ? 'lost' : undefined };
       },`;
       const reportOn = async (threads: number) => {
-        const { report } = await verify(changes, ['--no-cache', '--parallel', String(threads)]);
+        const { report } = await verify(changes, ['--no-cache', '--workers', String(threads)]);
         expect(report.harnesses).toMatchObject([{ verdict: 'violation', seeds: 6 }]);
         return JSON.stringify(report, (key, value) => (/seconds$|Ms$/i.test(key) ? 0 : value), 1);
       };

@@ -197,10 +197,10 @@ describe.skipIf(!hasKnownBugs)('a bug in TLC', () => {
   });
 
   it(
-    'goes unnoticed with --no-second-opinion, and the result records that it was off',
+    'goes unnoticed with --checker tlc, and the result records that it was off',
     { tags: 'full' },
     async () => {
-      const report = await check('INIT Init NEXT Jump INVARIANT Low', { secondOpinion: false });
+      const report = await check('INIT Init NEXT Jump INVARIANT Low', { checker: 'tlc' });
       expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'off' } });
     },
   );

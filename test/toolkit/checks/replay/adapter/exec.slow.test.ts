@@ -42,7 +42,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
   });
 
   it('sends values that an action picks from a variable that the code does not expose, with several adapter processes', async () => {
-    const { report } = await mail.replay(adapter('hides'), ...toursMode, '--parallel', '2');
+    const { report } = await mail.replay(adapter('hides'), ...toursMode, '--workers', '2');
     expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
     expect(mail.readLines('pids').length).toBeGreaterThan(1);
   });

@@ -1,17 +1,8 @@
 import { afterAll, expect, it } from 'vitest';
 import { configSchema } from '../../../../conformance/config.ts';
 import { modelsSchema } from '../../../../conformance/project/config/manifests.ts';
-import {
-  inCurrentSpelling,
-  withDeclaredKeys,
-  type SpellingTable,
-} from '../../../../conformance/ui/commands/spellings.ts';
-import { subcommandsFor } from '../../../../conformance/ui/commands/subcommands.ts';
 import { runInProcess } from '../../runInProcess.ts';
 import { ToyProject } from '../../toyProject.ts';
-
-const commands = await subcommandsFor(undefined);
-const flagsOf = (name: string): SpellingTable => commands[name]!.parameters.flags ?? {};
 
 const project = new ToyProject({});
 afterAll(() => project.remove());
@@ -22,39 +13,29 @@ async function outputOf(line: string): Promise<string> {
 }
 
 it.each([
-  ['verify --parallel 2 --tier fast --only fast', 'verify --workers 2 --tier default --only fast'],
-  ['verify --parallel=2 --tier=fast', 'verify --workers=2 --tier=default'],
-  ['linearize --limit 1s -- --limit', 'linearize --timeout 1s -- --limit'],
-  ['check --parallel 2', 'check --parallel 2'],
-])('reads %s as %s', (given, expected) => {
-  const words = given.split(' ');
-  expect(inCurrentSpelling(words, flagsOf(words[0]!)).join(' ')).toBe(expected);
-});
-
-it.each(['verify', 'replay', 'coverage', 'mutate'])(
-  'gives --workers to %s as `parallel`',
-  (name) => {
-    expect(withDeclaredKeys({ workers: 2, json: true }, flagsOf(name))).toEqual({
-      parallel: 2,
-      json: true,
-    });
-  },
-);
-
-it.each([
-  ['linearize a.jsonl --limit soon', 'soon is not a valid duration'],
+  ['verify --parallel 2', 'did you mean --workers?'],
+  ['replay a.ts --parallel=2', 'did you mean --workers?'],
+  ['coverage a.ts --parallel 2', 'did you mean --workers?'],
+  ['mutate a.ts --parallel 2', 'did you mean --workers?'],
+  ['linearize a.jsonl --limit 1s', 'did you mean --timeout?'],
+  ['check A.tla --no-second-opinion', 'did you mean --checker?'],
+  ['verify --second-opinion', 'did you mean --checker?'],
+  ['replay a.ts --memoize-steps', 'No flag registered for --memoize-steps'],
+  ['verify --tier fast', '(first|rest|default|long)'],
+  ['init --parallel 2', 'No flag registered for --parallel\n'],
   ['linearize a.jsonl --timeout soon', 'soon is not a valid duration'],
-  ['verify --workers 1 --parallel 2', 'Too many arguments for --workers'],
   ['verify --worker 1', 'did you mean --workers?'],
   ['verify --prune-baselin', 'did you mean --prune-baseline?'],
-])('answers %s with "%s"', async (line, message) => {
-  expect(await outputOf(line)).toContain(message);
+])('refuses %s with "%s"', async (line, message) => {
+  const { exitCode, stderr } = await runInProcess(project, line.split(' '));
+  expect(stderr).toContain(message);
+  expect(exitCode).toBe(2);
 });
 
-it('completes only the current spellings', async () => {
-  const flags = await outputOf('__complete verify --parallel 2 --');
+it('completes flags and their values', async () => {
+  const flags = await outputOf('__complete verify --workers 2 --');
   expect(flags).toContain('--help-all\n');
-  expect(flags).not.toMatch(/--parallel|--workers|--second-opinion|[A-Z]/);
+  expect(flags).not.toMatch(/--workers|[A-Z]/);
   expect(await outputOf('__complete verify --w')).toBe('--workers\n--watch\n');
   expect(await outputOf('__complete verify --tier d')).toBe('default\n');
   expect(await outputOf('__complete explain nothing-ch')).toBe('nothing-checked\n');
