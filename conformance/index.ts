@@ -54,7 +54,8 @@ export type {
 export { BehaviourRunner, replayGraph, runBehaviour } from './ui/library/replayGraph.ts';
 export type { Failure, ReplayOptions, ReplayResult } from './ui/library/replayGraph.ts';
 export { traceOf } from './checks/replay/pure/behaviours.ts';
-export { runTlc, stateGraph, simulate } from './checks/modelCheck/library.ts';
+export { stateGraph, simulate } from './checks/modelCheck/library.ts';
+export { runTlc } from './tla/tlc/run.ts';
 export { readSpec } from './tla/spec/declarations.ts';
 export { findJava, getJava, type JavaOptions } from './tla/tlc/java.ts';
 export { getJar } from './tla/tlc/jar.ts';

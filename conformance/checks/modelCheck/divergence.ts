@@ -26,7 +26,7 @@ import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { readSources } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import type { Span } from '../../tla/spec/syntax.ts';
-import { cfgText } from '../../tla/tlc/cfgText.ts';
+import { cfgTextOf } from '../../tla/tlc/cfgText.ts';
 import type { TlcLocation } from '../../tla/tlc/result.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import type { ModelCheckOptions } from './checkTypes.ts';
@@ -149,7 +149,7 @@ async function formatDivergence(
 
 /** Returns the location of the initial predicate, or of the specification that contains it. */
 async function locateInitialPredicate(request: TlcRequest): Promise<Span> {
-  const { init, specification } = parseCfg(cfgText(request.cfg));
+  const { init, specification } = parseCfg(cfgTextOf(request.cfg));
   const syntax = await loadSyntax(request);
   return syntax.named((init ?? specification)!)!.span;
 }

@@ -34,7 +34,7 @@ const reviewedFailuresMax = 3;
 const probedLabelsMax = 200;
 const reviewedKinds = new Set(['missing', 'forbidden', 'init', 'threw', 'view']);
 
-export function hasNeverStarted(results: readonly StrategyResult[]): boolean {
+function hasNeverStarted(results: readonly StrategyResult[]): boolean {
   const failures = results.flatMap((each) => each.failures);
   const hasSteps = results.some(({ steps }) => steps > 0);
   const isStart = ({ error }: ReplayFailure): boolean => error?.during === 'start';

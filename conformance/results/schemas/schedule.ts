@@ -9,6 +9,8 @@ import { count, type FieldsOf } from './fields.ts';
  */
 export const setOrderSchema = z.enum(['sorted', 'former', 'either']);
 
+export type SetOrder = z.output<typeof setOrderSchema>;
+
 /** Everything needed to run a schedule again. */
 export const savedScheduleSchema = z.object({
   /** Seeds the subject's own randomness. */

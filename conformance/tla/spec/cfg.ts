@@ -5,7 +5,7 @@
 import { relative } from 'node:path';
 import { expandTabs, type Excerpt } from '../../base/errors/diagnostic.ts';
 import { sectionList, sectionOf, type CfgField, type cfgSections } from '../tlc/cfgSections.ts';
-import { cfgName, cfgText } from '../tlc/cfgText.ts';
+import { cfgName, cfgTextOf } from '../tlc/cfgText.ts';
 import { cfgTokens, type CfgToken } from '../tlc/cfgTokens.ts';
 import { findCfgMistake } from './mistakes/cfgSyntaxErrors.ts';
 import { intervalSizeMax } from '../value/parser.ts';
@@ -246,7 +246,7 @@ export function parseCfg(text: string, file = defaultFileName): Cfg {
 }
 
 /** Reads a cfg that is given as a path or as its text. */
-export const readCfg = (cfg: string): Cfg => parseCfg(cfgText(cfg), cfgName(cfg));
+export const readCfg = (cfg: string): Cfg => parseCfg(cfgTextOf(cfg), cfgName(cfg));
 
 /** The definitions that a section names. */
 export function namesIn(cfg: Cfg, field: CfgField): readonly string[] {

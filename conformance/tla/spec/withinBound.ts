@@ -11,7 +11,7 @@
 import type { StateGraph } from '../graph/graph.ts';
 import { findUnrepeatableName } from '../modules/repeatable.ts';
 import { specClosure } from '../modules/specClosure.ts';
-import { cfgText } from '../tlc/cfgText.ts';
+import { cfgTextOf } from '../tlc/cfgText.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import type { TlcOptions } from '../tlc/run.ts';
 import type { Cfg } from './cfg.ts';
@@ -30,7 +30,7 @@ export function canCheckAcrossBound(
   if (spec.fairness.length > 0 && cfg.properties.length > 0) return false;
   // With `TLCGet`, a property could read the counts of the search.
   const { files } = specClosure(options.module, options.libraryPaths ?? []);
-  return findUnrepeatableName(files, cfgText(options.cfg)) === undefined;
+  return findUnrepeatableName(files, cfgTextOf(options.cfg)) === undefined;
 }
 
 /**

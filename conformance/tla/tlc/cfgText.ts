@@ -60,6 +60,6 @@ export const isCfgPath = (cfg: string): boolean => extension.test(cfg) && !/\n|\
 export const cfgName = (cfg: string): string => (isCfgPath(cfg) ? cfg : 'the cfg');
 
 /** The text of a cfg that was given as a path or as text. */
-export function cfgText(cfg: string): string {
+export function cfgTextOf(cfg: string): string {
   return isCfgPath(cfg) ? readCfgText(cfg) : normalizeCfgWhitespace(cfg, cfgName(cfg));
 }

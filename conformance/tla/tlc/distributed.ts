@@ -14,7 +14,7 @@ import { mkdir } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { writtenLocation } from './writtenLocations.ts';
-import { cfgText } from './cfgText.ts';
+import { cfgTextOf } from './cfgText.ts';
 import { classArchive, classPathOf } from './classArchive.ts';
 import { FrameReader } from './frames.ts';
 import { getJar, type Jar } from './jar.ts';
@@ -152,7 +152,7 @@ interface Distribution extends DistributionOptions {
 }
 
 async function search(options: TlcOptions, distribution: Distribution): Promise<TlcResult> {
-  const cfg = cfgText(options.cfg);
+  const cfg = cfgTextOf(options.cfg);
   const java = await getJava({ signal: options.signal });
   const jar = await getJar(options.jar);
   const port = distribution.port ?? (distribution.workers > 0 ? await freePort() : portDefault);

@@ -7,7 +7,7 @@ import { open, readdir, readFile, statfs, type FileHandle } from 'node:fs/promis
 import { basename, delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { writtenLocation } from './writtenLocations.ts';
-import { cfgText } from './cfgText.ts';
+import { cfgTextOf } from './cfgText.ts';
 import { refreshTranslations } from './currentTranslation.ts';
 import { classArchive, classPathOf, noArchive, type ClassArchive } from './classArchive.ts';
 import { code } from './codes.ts';
@@ -266,7 +266,7 @@ export function checkSideEffects(
 
 /** Runs TLC on a temporary copy of the spec and parses its output. */
 export async function runTlc(options: TlcOptions): Promise<TlcResult> {
-  const cfg = cfgText(options.cfg);
+  const cfg = cfgTextOf(options.cfg);
   const java = await getJava({ signal: options.signal });
   const jar = await jarFor(options);
   await fetchNeededModules(options, jar);

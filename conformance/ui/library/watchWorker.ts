@@ -9,7 +9,7 @@ import type { TlaValue } from '../../tla/value/value.ts';
 import { modelFiles } from '../../project/config/bindingFiles.ts';
 import { projectRoot } from '../../project/config/specFiles.ts';
 import { parseCfg } from '../../tla/spec/cfg.ts';
-import { cfgText } from '../../tla/tlc/cfgText.ts';
+import { cfgTextOf } from '../../tla/tlc/cfgText.ts';
 import { refusalError, refusalSummary } from './createOracle.ts';
 import { modelValuesIn } from '../../tla/spec/cfgValues.ts';
 import type { StepCheckResult, WatchedStep, WatchSetup } from './watchSteps.ts';
@@ -35,7 +35,7 @@ async function initialize() {
     (refusal) => new Refused(refusal),
   );
   const { cfg } = await modelFiles(binding, { from }, projectRoot(from));
-  return { oracle, modelValues: modelValuesIn(parseCfg(cfgText(cfg), cfg)) };
+  return { oracle, modelValues: modelValuesIn(parseCfg(cfgTextOf(cfg), cfg)) };
 }
 // Avoid an unhandled rejection. The first step awaits this promise and reports the error.
 initialization.catch(() => undefined);

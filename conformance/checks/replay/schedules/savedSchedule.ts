@@ -57,7 +57,7 @@ function reject(name: string, problem: string): never {
   throw new UsageError('schedule', `${name} is not a saved schedule: ${problem}`, hint);
 }
 
-export function readSchedule(file: string, from: string): SavedSchedule {
+export function readSchedule(file: string, from: string): SavedSchedule & { file: string } {
   const path = requireFile(resolve(from, file), 'schedule', hint);
   const { size } = statSync(path);
   if (size === 0) reject(file, 'it is empty');
@@ -68,7 +68,7 @@ export function readSchedule(file: string, from: string): SavedSchedule {
   } catch (error) {
     reject(file, (error as Error).message);
   }
-  return parseSchedule(json, file);
+  return { ...parseSchedule(json, file), file };
 }
 
 /** How files without `mayStop` describe a failure that cannot be a stop. This wording is a part of their format. */

@@ -24,7 +24,7 @@ export async function replayWithWaivers(
   onInterim: (result: StrategyResult) => void,
 ): Promise<StrategyResult[]> {
   const { binding, settings } = given;
-  const listed = readWaivers(binding, job);
+  const listed = readWaivers(binding, job, given.graph.values);
   const needsGuards = listed.some(({ evidence }) => evidence.failure.enabled !== undefined);
   const guardSpec = needsGuards ? job.guardSpec : undefined;
   const guardSource = given.guardSource ?? (guardSpec && (await modelSource(guardSpec)));

@@ -2,6 +2,7 @@
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { sum } from '../../../base/collections/sum.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import { anotherOrderGap } from '../savedOrder.ts';
 import type { WaiverUse } from './waivers.ts';
 
 /** The reason for accepting a gap that a known bug has caused. */
@@ -29,6 +30,7 @@ export function waiverGap(use: WaiverUse, binding: string, hasFinished: boolean)
     const text = `known bug ${file}: ${summary}\nwaived: ${scope}`;
     return gap('waived-failure', text, { name: binding, count, accepted: reason });
   }
+  if (hasFinished && use.hasAnotherOrder) return anotherOrderGap(use);
   if (hasFinished && isRepeated)
     return gap('unused-waiver', `the known bug ${file} no longer occurs (${reason})`, {
       name: file,

@@ -26,6 +26,7 @@ export interface WaiverUse {
   readonly count: number;
   /** Whether the saved failure itself was run again, on its own model. */
   readonly isRepeated: boolean;
+  readonly hasAnotherOrder: boolean;
 }
 
 interface Entry {
@@ -98,11 +99,11 @@ export class Waivers {
 
   get uses(): WaiverUse[] {
     return Array.from(this.#entries.values(), ({ waiver, faults, count, isRepeated }) => {
-      const { file, reason, evidence } = waiver;
+      const { file, reason, evidence, hasAnotherOrder } = waiver;
       const { action, summary } = evidence.failure;
       const { isRace } = evidence;
       const scope = scopeText(waiver, faults);
-      return { file, reason, action, isRace, summary, scope, count, isRepeated };
+      return { file, reason, action, isRace, summary, scope, count, isRepeated, hasAnotherOrder };
     });
   }
 

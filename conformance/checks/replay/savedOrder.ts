@@ -1,0 +1,56 @@
+/**
+ * Sets and the keys of maps reach the code sorted, but a stored failure may have been found in another
+ * order. The same steps can then miss its bug, so their pass is no evidence of a repair.
+ *
+ * A file's `setOrder` is `sorted` or `either` if the failure occurred with sorted sets, and `former` if it
+ * is known only in the order in which a table first met the members. A file without the field has that
+ * order too, but no record of it: it was repeated in the order in which its replay meets the members.
+ */
+import { basename } from 'node:path';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import type { SetOrder } from '../../results/schemas/schedule.ts';
+import { sortedParts } from '../../tla/value/format.ts';
+import { ValueTable } from '../../tla/value/table.ts';
+import { FUNCTION, SET } from '../../tla/value/valueStore.ts';
+import type { ModelFacts } from '../modelCheck/modelGraph.ts';
+
+export interface StoredFailure {
+  /** Absent if the failure was given as an object. */
+  readonly file?: string | undefined;
+  readonly setOrder?: SetOrder | undefined;
+}
+
+/** The sets and maps that have more than one order. */
+function collectionsIn({ store }: ValueTable): number[] {
+  return Array.from({ length: store.size }, (_, id) => id).filter(
+    (id) =>
+      (store.kinds[id] === SET && store.partsOf(id).length > 1) ||
+      (store.kinds[id] === FUNCTION && store.partsOf(id).length > 2),
+  );
+}
+
+function hasMetMembersUnsorted(values: ValueTable): boolean {
+  return collectionsIn(values).some((id) => {
+    const parts = values.store.partsOf(id);
+    return sortedParts(values.store, id).some((part, i) => part !== parts[i]);
+  });
+}
+
+/** `values` has the states, arguments and constants of the replay. */
+export function isSavedInAnotherOrder(
+  { setOrder }: StoredFailure,
+  values: ValueTable,
+  { constants }: ModelFacts,
+): boolean {
+  if (setOrder !== undefined) return setOrder === 'former' && collectionsIn(values).length > 0;
+  // The whole model may have met the members in the order of its cfg.
+  const listed = new ValueTable();
+  for (const text of Object.values(constants)) listed.parse(text);
+  return hasMetMembersUnsorted(values) || hasMetMembersUnsorted(listed);
+}
+
+export function anotherOrderGap({ file }: StoredFailure): Gap {
+  const failure = file === undefined ? 'the failure' : file;
+  const text = `${failure} was saved with sets in another order, and does not fail with sorted sets`;
+  return gap('saved-in-another-order', text, file === undefined ? {} : { name: basename(file) });
+}
