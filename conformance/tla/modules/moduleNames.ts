@@ -5,11 +5,6 @@
 import { cachedByText } from './specText.ts';
 import { createTokenizer, type TextToken } from './tokenizer.ts';
 
-export interface ExportedName {
-  readonly kind: 'definition' | 'constant' | 'variable';
-  readonly arity: number;
-}
-
 export interface Import {
   readonly module: string;
   /** A named INSTANCE adds no names of the module, and a LOCAL one does not pass them on. */
@@ -18,9 +13,11 @@ export interface Import {
 
 export interface ModuleNames {
   readonly imports: readonly Import[];
-  /** Its own names that a module which extends it can use. */
-  readonly exported: ReadonlyMap<string, ExportedName>;
-  /** Also LOCAL and LET definitions, parameters and bound variables, which may not hide a name either. */
+  /** Its definitions that a module which extends it can use. */
+  readonly exported: ReadonlySet<string>;
+  /** Also its LOCAL definitions. */
+  readonly defined: ReadonlySet<string>;
+  /** Also constants, variables, LET definitions, parameters and bound variables. */
   readonly introduced: ReadonlySet<string>;
 }
 
@@ -54,18 +51,17 @@ function matchingBracket(words: readonly string[], from: number, step: 1 | -1): 
   return step === 1 ? words.length : -1;
 }
 
-/** The list that follows the word at `start`, such as `a, Op(_, _)`. */
-function listAfter(words: readonly string[], start: number): { name: string; arity: number }[] {
-  const items: { name: string; arity: number }[] = [];
+/** The names in the list that follows the word at `start`, such as `a, Op(_, _)`. */
+function listAfter(words: readonly string[], start: number): string[] {
+  const names: string[] = [];
   let at = start;
   do {
     const name = words[at + 1] ?? '';
     if (!isName(name)) break;
-    const end = words[at + 2] === '(' ? matchingBracket(words, at + 2, 1) : at + 1;
-    items.push({ name, arity: words.slice(at + 2, end).filter((word) => word === '_').length });
-    at = end + 1;
+    names.push(name);
+    at = (words[at + 2] === '(' ? matchingBracket(words, at + 2, 1) : at + 1) + 1;
   } while (words[at] === ',');
-  return items;
+  return names;
 }
 
 interface Head {
@@ -80,19 +76,10 @@ function headBefore(words: readonly string[], sign: number): Head {
   const hasBrackets = words[sign - 1] === ')' || words[sign - 1] === ']';
   const at = hasBrackets ? matchingBracket(words, sign - 1, -1) - 1 : sign - 1;
   const parameters = words[at + 1] === '(' ? listAfter(words, at + 1) : [];
-  return {
-    name: words[at] ?? '',
-    parameters: parameters.map(({ name }) => name),
-    prefix: words[at - 1],
-  };
+  return { name: words[at] ?? '', parameters, prefix: words[at - 1] };
 }
 
-const declaredKinds = new Map<string, ExportedName['kind']>([
-  ['CONSTANT', 'constant'],
-  ['CONSTANTS', 'constant'],
-  ['VARIABLE', 'variable'],
-  ['VARIABLES', 'variable'],
-]);
+const declarations = new Set(['CONSTANT', 'CONSTANTS', 'VARIABLE', 'VARIABLES']);
 const binders = new Set(['\\A', '\\E', '\\AA', '\\EE', 'CHOOSE', 'LAMBDA']);
 const openingBrackets = new Set(['(', '[', '{', '<<']);
 const closingBrackets = new Set([')', ']', '}', '>>']);
@@ -118,8 +105,7 @@ function boundsAfter(words: readonly string[], start: number): string[] {
   const names: string[] = [];
   let at = start;
   do {
-    const list = listAfter(words, words[at + 1] === '<<' ? at + 1 : at);
-    names.push(...list.map(({ name }) => name));
+    names.push(...listAfter(words, words[at + 1] === '<<' ? at + 1 : at));
     at = nextOutsideBrackets(words, at, ['\\in', ':']);
     if (words[at] !== '\\in') break;
     at = nextOutsideBrackets(words, at, [',', ':', '|->']);
@@ -150,13 +136,13 @@ function namesBoundAt(words: readonly string[], start: number): string[] {
 function readNames(text: string): ModuleNames {
   const words = moduleTokens(text).map((token) => token.text);
   const imports: Import[] = [];
-  const exported = new Map<string, ExportedName>();
+  const exported = new Set<string>();
+  const defined = new Set<string>();
   const introduced = new Set<string>();
   // The module's own header makes this 0. A nested module or a LET raises it.
   let nesting = -1;
   for (const [at, word] of words.entries()) {
     const before = words[at - 1];
-    const declaredKind = declaredKinds.get(word);
     if (word === 'MODULE' || word === 'LET') {
       nesting += 1;
     } else if (word === 'IN' || word.startsWith('====')) {
@@ -165,16 +151,14 @@ function readNames(text: string): ModuleNames {
       const { name, parameters, prefix } = headBefore(words, at);
       if (!isName(name)) continue;
       for (const each of [name, ...parameters]) introduced.add(each);
-      if (nesting === 0 && prefix !== 'LOCAL' && prefix !== 'DEFINE')
-        exported.set(name, { kind: 'definition', arity: parameters.length });
-    } else if (declaredKind !== undefined) {
-      for (const { name, arity } of listAfter(words, at)) {
-        introduced.add(name);
-        if (nesting === 0 && before !== 'NEW') exported.set(name, { kind: declaredKind, arity });
-      }
+      if (nesting > 0 || prefix === 'DEFINE') continue;
+      defined.add(name);
+      if (prefix !== 'LOCAL') exported.add(name);
+    } else if (declarations.has(word)) {
+      for (const name of listAfter(words, at)) introduced.add(name);
     } else if (word === 'EXTENDS') {
       const visibility = nesting === 0 ? 'exported' : 'named';
-      for (const { name } of listAfter(words, at)) imports.push({ module: name, visibility });
+      for (const module of listAfter(words, at)) imports.push({ module, visibility });
     } else if (word === 'INSTANCE') {
       const isNamed = before === '==' || nesting > 0;
       const unnamed = before === 'LOCAL' ? 'local' : 'exported';
@@ -183,26 +167,7 @@ function readNames(text: string): ModuleNames {
       for (const name of namesBoundAt(words, at)) introduced.add(name);
     }
   }
-  return { imports, exported, introduced };
+  return { imports, exported, defined, introduced };
 }
 
 export const moduleNames: (text: string) => ModuleNames = cachedByText(readNames);
-
-/**
- * Gives operators other names of the same length. A field of a record keeps its name, because it
- * belongs to a value.
- */
-export function withRenamedOperators(text: string, names: ReadonlyMap<string, string>): string {
-  const tokens = moduleTokens(text);
-  let renamed = '';
-  for (const [at, token] of tokens.entries()) {
-    const replacement = names.get(token.text);
-    if (replacement === undefined) continue;
-    const before = tokens[at - 1]?.text;
-    const after = tokens[at + 1]?.text;
-    const isInRecordSet = after === ':' && (before === '[' || before === ',');
-    if (before === '.' || after === '|->' || isInRecordSet) continue;
-    renamed += text.slice(renamed.length, token.offset) + replacement;
-  }
-  return renamed + text.slice(renamed.length);
-}

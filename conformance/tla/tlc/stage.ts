@@ -14,7 +14,9 @@ import type { Jar } from './jar.ts';
 import { rollingModules } from './ioModules.ts';
 import { guardedModules, guardPlaceholders } from './placeholders.ts';
 import { proofStandIns } from './proofLibrary/standIns.ts';
-import { generatedModulesOf } from './shadowedNames.ts';
+import { embeddedModules } from '../modules/embeddedModules.ts';
+import { asciiModule } from '../modules/unicode/conversion.ts';
+import { rejectNameClashes } from './nameClashes.ts';
 import { fetchNeededModules, suppliedModules } from './communityNeeds.ts';
 import { modulesInJar } from './jarContents.ts';
 
@@ -116,6 +118,12 @@ async function addStubModules(
   }
 }
 
+/** The texts that the checkers get in place of files: the embedded modules, and the given ones. */
+export function generatedModulesOf(spec: SpecModules): readonly GeneratedModule[] {
+  const given = (spec.modules ?? []).map(({ name, text }) => ({ name, text: asciiModule(text) }));
+  return [...embeddedModules({ ...spec, modules: given }), ...given];
+}
+
 /** Adds the modules that have no file in the user's folders, and those that replace one. */
 async function addModules(specs: string, spec: SpecModules, jar: Jar | undefined): Promise<void> {
   for (const { name, text } of suppliedModules(spec, jar))
@@ -142,6 +150,7 @@ export async function makeStage(
   jar?: Jar,
 ): Promise<Stage> {
   const spec = { ...options, module: options.module ?? '' };
+  rejectNameClashes(spec);
   if (jar !== undefined) await fetchNeededModules(spec, jar);
   const folder = join(options.folder ?? tmpdir(), `bisim-tlc-${process.pid}-${randomUUID()}`);
   const specs = join(folder, 'specs');

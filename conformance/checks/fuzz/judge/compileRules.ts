@@ -13,7 +13,7 @@ import type { Cfg } from '../../../tla/spec/cfg.ts';
 import type { Definition, Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import type { Rules } from '../rules.ts';
 import { readsOf, type Reads } from './fieldsRead.ts';
-import { isShippedModule, shippedModules, type ViewReader } from './views.ts';
+import { shippedModules, type ViewReader } from './views.ts';
 import { lineText } from '../../../tla/modules/origin.ts';
 
 /** The variables of ClusterRules, which the judge sets. */
@@ -94,13 +94,9 @@ function readGoals({ reader }: Writer, reach: readonly string[]): Formula[] {
 }
 
 /** Returns the terms for the first and the next value of each history variable. */
-function readHistory(
-  { reader, variables }: Writer,
-  shippedName: CompileOptions['shippedName'],
-): Map<string, readonly [Term, Term]> {
+function readHistory({ reader, variables }: Writer): Map<string, readonly [Term, Term]> {
   const definition = (name: string, suffix: string, levelMax: number): Term => {
-    const isShipped = isShippedModule(reader.syntax.named(name)?.span.module ?? '');
-    const found = reader.syntax.named(isShipped ? shippedName(name + suffix) : name + suffix);
+    const found = reader.syntax.named(name + suffix);
     if (found?.kind === 'operator' && found.arity === 0 && found.level <= levelMax)
       return reader.apply(found);
     throw badRules(
@@ -137,19 +133,17 @@ interface CompileOptions {
   readonly assumptions: readonly Definition[];
   /** Whether to leave out a rule or goal, because another spec judges it. */
   readonly isOmitted: (name: string) => boolean;
-  /** What a definition of the shipped modules is called, where the user's may have its name. */
-  readonly shippedName: (name: string) => string;
 }
 
 /** Also restricts `views` to the fields that the compiled formulas read. */
 export function compileRules(
   syntax: SpecSyntax,
   cfg: Cfg,
-  { reach, views, order, assumptions, isOmitted, shippedName }: CompileOptions,
+  { reach, views, order, assumptions, isOmitted }: CompileOptions,
 ): CompiledRules {
   const context = writerFor(syntax, cfg);
   const { reader, variables, c, writer } = context;
-  const history = readHistory(context, shippedName);
+  const history = readHistory(context);
   const allFormulas = [...readRules(context, cfg), ...readGoals(context, reach)];
   const formulas = allFormulas.filter(({ name }) => !isOmitted(name));
 

@@ -20,11 +20,6 @@ import { readSources } from '../../../tla/spec/sourceText.ts';
 import type { Span, SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { sectionList } from '../../../tla/tlc/cfgSections.ts';
 import { getJar } from '../../../tla/tlc/jar.ts';
-import {
-  shadowedNameGap,
-  shadowedNames,
-  type ShadowedName,
-} from '../../../tla/tlc/shadowedNames.ts';
 import { moduleTexts, type ModuleTexts } from '../../../tla/tlc/stringOrder/specOrder.ts';
 import type { Rules, RulesRequest } from '../rules.ts';
 import { badRules, compileRules } from './compileRules.ts';
@@ -67,9 +62,6 @@ interface LoadedSpec {
   /** The shipped modules that it is or extends. */
   readonly modules: readonly string[];
   readonly ownCfg: Cfg;
-  readonly shadowed: readonly ShadowedName[];
-  /** What a definition of the shipped modules is called in this spec, where the user's may have its name. */
-  readonly shippedName: (name: string) => string;
 }
 
 export async function loadRules(request: RulesRequest): Promise<Rules> {
@@ -88,16 +80,10 @@ async function rulesOf(
   hasMembership: boolean,
 ): Promise<Rules> {
   const { reach } = request;
-  const withConditions = ({ syntax, shippedName }: LoadedSpec): string[] =>
-    reach.concat(
-      conditionNames.map(shippedName).filter((name) => syntax.named(name) !== undefined),
-    );
+  const withConditions = ({ syntax }: LoadedSpec): string[] =>
+    reach.concat(conditionNames.filter((name) => syntax.named(name) !== undefined));
   if (spec.modules.includes('MembershipRules'))
-    return new MembershipJudge(
-      [await judgeOf(spec, request, withConditions(spec))],
-      request,
-      spec.shippedName,
-    );
+    return new MembershipJudge([await judgeOf(spec, request, withConditions(spec))], request);
   const extension = spec.modules.map((name) => membershipModules.get(name)).find(Boolean);
   const isShipped = (name: string): boolean =>
     isShippedModule(spec.syntax.named(name)?.span.module ?? '');
@@ -135,10 +121,7 @@ async function loadSpec(files: SpecFiles, { signal, jar }: RulesRequest): Promis
       'Extend ClusterRules, RaftRules, LogRules or LeaseRules.',
     );
   const modules = shippedModules.filter((name) => syntax.modules.includes(name));
-  const shadowed = shadowedNames(source);
-  const shippedName = (name: string): string =>
-    shadowed.find((each) => each.name === name)?.replacement ?? name;
-  return { source, syntax, modules, ownCfg: readCfg(files.cfg), shadowed, shippedName };
+  return { source, syntax, modules, ownCfg: readCfg(files.cfg) };
 }
 
 interface JudgeOptions {
@@ -153,7 +136,7 @@ async function judgeOf(
   reach: readonly string[],
   { isOmitted = () => false, forbidden = [] }: JudgeOptions = {},
 ): Promise<Rules> {
-  const { source, syntax, modules, ownCfg, shadowed, shippedName } = loaded;
+  const { source, syntax, modules, ownCfg } = loaded;
   const cfg = completeCfg(loaded, nodes);
   checkCfg(cfg, syntax);
   const texts = moduleTexts(source, await getJar(source.jar));
@@ -170,19 +153,12 @@ async function judgeOf(
       order,
       assumptions,
       isOmitted,
-      shippedName,
     });
     const descriptions = descriptionsOf(cfg, syntax, texts);
     const names = [...new Set(compiled.step.rules.map(({ name }) => name))];
     const lints = shippedModules.includes(syntax.root)
       ? undefined
-      : new RuleLints(
-          syntax,
-          withoutShippedOverrides(cfg, ownCfg),
-          names,
-          nodes,
-          shadowed.map(shadowedNameGap),
-        );
+      : new RuleLints(syntax, withoutShippedOverrides(cfg, ownCfg), names, nodes);
     const text = await readSources({ ...source, names: syntax.modules });
     const explainer = new RuleExplainer({ syntax, cfg, order, text, descriptions });
     return new SpecJudge(basename(spec), compiled, views, nodes, explainer, lints);
@@ -229,10 +205,7 @@ async function findFiles(
 const supportedSections = new Set(['constants', 'invariants', 'properties', 'checkDeadlock']);
 
 /** Adds the constants of ClusterRules, and the rules of the shipped modules. */
-function completeCfg(
-  { ownCfg: own, modules, shippedName }: LoadedSpec,
-  nodes: readonly string[],
-): Cfg {
+function completeCfg({ ownCfg: own, modules }: LoadedSpec, nodes: readonly string[]): Cfg {
   for (const { field, keywords } of sectionList)
     if (!supportedSections.has(field) && namesIn(own, field).length > 0)
       throw badRules(
@@ -247,28 +220,13 @@ function completeCfg(
     },
     { name: 'None', kind: '=', value: 'None' },
   ];
-  const all = [...modules.map((name) => shippedCfg(name, shippedName)), own];
+  const all = [...modules.map((name) => readCfg(shippedFiles(name).cfg)), own];
   const constants = [...all.flatMap((each) => each.constants), ...given];
   return {
     ...own,
     constants: [...new Map(constants.map((each) => [each.name, each])).values()],
     invariants: [...new Set(all.flatMap(({ invariants }) => invariants))],
     properties: [...new Set(all.flatMap(({ properties }) => properties))],
-  };
-}
-
-/** A shipped rule is still checked if the user's module has a definition of its name. */
-function shippedCfg(module: string, shippedName: LoadedSpec['shippedName']): Cfg {
-  const cfg = readCfg(join(shippedFolder, `${module}.cfg`));
-  return {
-    ...cfg,
-    constants: cfg.constants.map((each) => ({
-      ...each,
-      name: shippedName(each.name),
-      value: each.kind === '<-' ? shippedName(each.value) : each.value,
-    })),
-    invariants: cfg.invariants.map(shippedName),
-    properties: cfg.properties.map(shippedName),
   };
 }
 

@@ -36,7 +36,6 @@ export class MembershipJudge implements Rules {
   constructor(
     private readonly specs: readonly [Rules, ...Rules[]],
     private readonly request: Pick<RulesRequest, 'reach' | 'hasChanges'>,
-    private readonly shippedName = (name: string): string => name,
   ) {
     this.name = specs[0].name;
     this.initialOnly = specs.flatMap(({ initialOnly }) => initialOnly);
@@ -72,17 +71,16 @@ export class MembershipJudge implements Rules {
   get inapplicable(): readonly string[] {
     const { reach, hasChanges } = this.request;
     const isMet = (condition: string): boolean =>
-      this.specs[0].goals.get(this.shippedName(condition)) === true ||
+      this.specs[0].goals.get(condition) === true ||
       (condition === 'ChangedMembership' && hasChanges === true);
     return Object.entries(namesByCondition)
-      .flatMap(([condition, names]) => (isMet(condition) ? [] : names.map(this.shippedName)))
+      .flatMap(([condition, names]) => (isMet(condition) ? [] : names))
       .filter((name) => !reach.includes(name));
   }
 
   mistakes(isComplete: boolean): readonly Gap[] {
     const gaps = this.specs.flatMap((spec) => spec.mistakes?.(isComplete) ?? []);
-    if (!isComplete || this.specs[0].goals.get(this.shippedName('CandidateShown')) !== false)
-      return gaps;
+    if (!isComplete || this.specs[0].goals.get('CandidateShown') !== false) return gaps;
     return [
       ...gaps,
       gap(
@@ -102,9 +100,7 @@ export class MembershipJudge implements Rules {
 
   #applicable<T>(itemsOf: (spec: Rules) => readonly T[], nameOf: (item: T) => string): T[] {
     const [shipped, ...own] = this.specs;
-    const conditions = conditionNames
-      .map(this.shippedName)
-      .filter((name) => !this.request.reach.includes(name));
+    const conditions = conditionNames.filter((name) => !this.request.reach.includes(name));
     const hidden = [...this.inapplicable, ...conditions];
     const items = itemsOf(shipped).filter((item) => !hidden.includes(nameOf(item)));
     return [...items, ...own.flatMap(itemsOf)];

@@ -28,20 +28,12 @@ interface ExpectedString {
 }
 
 export class RuleLints {
-  readonly #sourceGaps: readonly Gap[];
   readonly #lints: readonly Lint[];
   readonly #expected: readonly ExpectedString[];
   readonly #unseen: Set<string>;
   readonly #seen = new Set<string>();
 
-  constructor(
-    syntax: SpecSyntax,
-    cfg: Cfg,
-    names: readonly string[],
-    given: readonly string[],
-    sourceGaps: readonly Gap[] = [],
-  ) {
-    this.#sourceGaps = sourceGaps;
+  constructor(syntax: SpecSyntax, cfg: Cfg, names: readonly string[], given: readonly string[]) {
     const model = new SpecTerms(syntax, cfg);
     const properties = model.propertyTerms(names.filter((name) => isOwn(syntax.named(name)!)));
     this.#lints = [
@@ -90,6 +82,6 @@ export class RuleLints {
           : `Did you mean "${closest}"?`;
       return [{ span, property, gap: 'unknown-string', message, fix }];
     });
-    return [...this.#sourceGaps, ...gapsOfLints([...this.#lints, ...strings])];
+    return gapsOfLints([...this.#lints, ...strings]);
   }
 }

@@ -8,8 +8,7 @@ import { zipEntries } from '../../../base/io/zipEntries.ts';
 import type { Jar } from '../jar.ts';
 import { guardPlaceholders } from '../placeholders.ts';
 import { proofStandIns } from '../proofLibrary/standIns.ts';
-import { generatedModulesOf } from '../shadowedNames.ts';
-import type { SpecModules } from '../stage.ts';
+import { generatedModulesOf, type SpecModules } from '../stage.ts';
 import { internOrder } from './internOrder.ts';
 import { suppliedModules } from '../communityNeeds.ts';
 

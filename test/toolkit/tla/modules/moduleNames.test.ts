@@ -1,15 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  moduleNames,
-  withRenamedOperators,
-} from '../../../../conformance/tla/modules/moduleNames.ts';
+import { moduleNames } from '../../../../conformance/tla/modules/moduleNames.ts';
 
 const moduleOf = (body: string): string =>
   `Before == 1\n---- MODULE M ----\n${body}\n====\nAfter == 1`;
 
 describe('the names of a module', () => {
-  const { imports, exported, introduced } = moduleNames(
+  const { imports, exported, defined, introduced } = moduleNames(
     moduleOf(String.raw`
       EXTENDS A, B
       CONSTANTS N, Op(_, _)  VARIABLE x
@@ -24,22 +21,17 @@ describe('the names of a module', () => {
       Last == 1`),
   );
 
-  it('include what an extending module sees, with kinds and arities', () => {
-    expect([...exported].map(([name, { kind, arity }]) => `${kind} ${name}/${arity}`)).toEqual([
-      'constant N/0',
-      'constant Op/2',
-      'variable x/0',
-      'definition Named/1',
-      'definition Text/0',
-      'definition Apply/2',
-      'definition fact/0',
-      'definition Last/0',
-    ]);
+  it('include the definitions that an extending module sees', () => {
+    expect([...exported]).toEqual(['Named', 'Text', 'Apply', 'fact', 'Last']);
   });
 
-  it('include local definitions, parameters and bound variables among those it introduces', () => {
-    expect([...introduced].filter((name) => !exported.has(name)).join(' ')).toBe(
-      'p Hidden Inner q u v w k F a n InNested',
+  it('include LOCAL definitions among those it defines', () => {
+    expect([...defined].filter((name) => !exported.has(name))).toEqual(['Hidden']);
+  });
+
+  it('include declarations, parameters and bound variables among those it introduces', () => {
+    expect([...introduced].filter((name) => !defined.has(name)).join(' ')).toBe(
+      'N Op x p Inner q u v w k F a n InNested',
     );
   });
 
@@ -74,24 +66,13 @@ describe('the bound variables of an expression', () => {
   });
 });
 
-describe('renaming an operator', () => {
-  const names = new Map([['top', 'to_']]);
-
-  it('leaves fields, strings, comments and longer names alone', () => {
-    const body = (name: string): string =>
-      String.raw`${name} == [top |-> 1..${name}, b |-> r.top] \in [top : G!${name}, stop : "top"] \* top`;
-    expect(withRenamedOperators(moduleOf(body('top')), names)).toBe(moduleOf(body('to_')));
-  });
-
-  it('keeps the length of any text, whose names can always be read', () => {
-    const words = String.raw`top == ( ) [ ] , LET IN MODULE ==== (* " \A CONSTANT INSTANCE _ .`;
-    const texts = fc.array(fc.constantFrom(...words.split(' '))).map((each) => each.join(' '));
-    fc.assert(
-      fc.property(texts.map(moduleOf), (text) => {
-        const { exported, introduced } = moduleNames(text);
-        expect([...introduced]).toEqual(expect.arrayContaining([...exported.keys()]));
-        expect(withRenamedOperators(text, names)).toHaveLength(text.length);
-      }),
-    );
-  });
+it('can read the names of any text', () => {
+  const words = String.raw`top == ( ) [ ] , LET IN MODULE ==== (* " \A CONSTANT INSTANCE _ .`;
+  const texts = fc.array(fc.constantFrom(...words.split(' '))).map((each) => each.join(' '));
+  fc.assert(
+    fc.property(texts.map(moduleOf), (text) => {
+      const { exported, introduced } = moduleNames(text);
+      expect([...introduced]).toEqual(expect.arrayContaining([...exported]));
+    }),
+  );
 });

@@ -1,5 +1,0 @@
----- MODULE Account ----
-EXTENDS Settlement
-CONSTANT Prepay
-NextWithPrepay == debt + Prepay >= 0
-====
