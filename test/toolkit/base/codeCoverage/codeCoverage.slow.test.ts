@@ -263,12 +263,11 @@ it('hides compiled code from another coverage tool, but not from a failure', asy
   expect(frames![0]).toMatchObject({ file, line: 1 });
 });
 
-it('reports a guard against corrupt data, but not to the strictness that excused it', async () => {
+it('reports a guard against corrupt data', async () => {
   const guards = `if (n === 2) throw new Error('the record is corrupt');\nif (n === 1) return;`;
   project.write({ 'record.ts': `export function run(n) {\n${guards}\n}` });
-  expect(judge(await measure('record.ts')).gaps).toMatchObject([{ since: '0.5' }]);
+  expect(judge(await measure('record.ts')).gaps).toMatchObject([{ id: 'unrun-code' }]);
   const [both] = judge(await measure('record.ts', [0])).gaps;
-  expect(both!.since).toBeUndefined();
   expect(both!.locations).toMatchObject([
     { line: 2, column: 14 },
     { line: 3, column: 14 },
@@ -336,9 +335,9 @@ it('has a gap wherever a source map stops before the last branch', { tags: 'full
     const cut = { code, mappings: mappings.split(';').slice(0, length).join(';') };
     const { gaps } = judge(await measureBuild(`cut${length}`, cut));
     expect(
-      gaps.map(({ id, since }) => [id, since]),
+      gaps.map(({ id }) => id),
       `${length} lines`,
-    ).toEqual([['unmeasured-code', undefined]]);
+    ).toEqual(['unmeasured-code']);
   }
 });
 

@@ -26,6 +26,6 @@ it("keeps a project's reason for declared scope, and misses only acceptances of 
 });
 
 it('accepts a gap of this repository only by name', () => {
-  expect(config.gaps?.strict).toBe('0.6');
+  expect(config.gaps?.strict).toBe(true);
   expect(Object.keys(config.gaps?.accept ?? {}).filter((key) => !key.includes(':'))).toEqual([]);
 });

@@ -1,17 +1,14 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { conclude, concludeAgain } from '../../../../conformance/base/verdict/conclude.ts';
 import { gap, type Findings } from '../../../../conformance/base/verdict/findings.ts';
-import { gapKinds, type GapId } from '../../../../conformance/base/verdict/gapKinds.ts';
+import {
+  gapKinds,
+  type GapId,
+  type GapKind,
+} from '../../../../conformance/base/verdict/gapKinds.ts';
+import { gapClassOf } from '../../../../conformance/base/verdict/gaps/gapKind.ts';
 import { gapPolicySchema } from '../../../../conformance/config.ts';
 import { rejectInvalidOptions } from '../../../../conformance/project/config/libraryOptions.ts';
-import { gapsText } from '../../../../conformance/report/text/conclusionText.ts';
-
-const added = {
-  newer: { meaning: '', next: 'Close it.', strictSince: '0.4' },
-  retired: { meaning: '', next: '', isRetired: true },
-};
-beforeAll(() => void Object.assign(gapKinds, added));
-afterAll(() => Object.keys(added).forEach((id) => Reflect.deleteProperty(gapKinds, id)));
 
 const passWith = (...ids: string[]): Findings => ({
   claims: [{ kind: 'property', name: 'Inv', subject: 'M', evidence: 1, scope: 'exhaustive' }],
@@ -19,73 +16,27 @@ const passWith = (...ids: string[]): Findings => ({
 });
 
 it.each([
-  [false, 0, 0],
-  [true, 4, 0],
-  ['0.3', 4, 0],
-  ['0.4', 4, 4],
-  ['0.5', 4, 4],
-] as const)(
-  'strict: %j exits with %i on a gap of 0.3.0, and %i on a newer one',
-  (strict, ...codes) => {
-    const conclusions = ['symmetry-assumed', 'newer'].map((id) =>
-      conclude(passWith(id), { strict }),
-    );
-    expect(conclusions.map(({ exitCode }) => exitCode)).toEqual(codes);
-    expect(conclusions.map((each) => concludeAgain(each, each.strict))).toEqual(conclusions);
-    expect(conclusions[0]!.strict).toBe(strict !== false);
-  },
-);
-
-it.each([
-  ['symmetry-assumed', '0.4', [0, 4, 4]],
-  ['symmetry-assumed', '0.5', [0, 0, 4]],
-  ['newer', '0.5', [0, 0, 4]],
-  ['newer', '0.3', [0, 4, 4]],
-] as const)('fails on %s from a check of %s only from the later version on', (id, since, codes) => {
-  const findings = { ...passWith(), gaps: [gap(id as GapId, 'skipped', { since })] };
-  const exitCodes = (['0.3', '0.4', '0.5'] as const).map(
-    (strict) => conclude(conclude(findings, { strict: true }), { strict }).exitCode,
-  );
-  expect(exitCodes).toEqual(codes);
+  [false, 0],
+  [true, 4],
+  ['0.6', 4],
+] as const)('strict: %j exits with %i on every kind of fact', (strict, exitCode) => {
+  const facts = Object.entries<GapKind>(gapKinds).filter(([, kind]) => gapClassOf(kind) === 'fact');
+  for (const [id] of facts) {
+    const conclusion = conclude(passWith(id), { strict });
+    expect(conclusion.exitCode, id).toBe(exitCode);
+    expect(conclusion.strict).toBe(strict !== false);
+    expect(concludeAgain(conclusion, conclusion.strict)).toEqual(conclusion);
+  }
 });
 
-it('fails on the gap of an old check, although a newer one reports the same words', () => {
-  const gaps = [
-    gap('symmetry-assumed', 'skipped'),
-    gap('symmetry-assumed', 'skipped', { since: '0.5' }),
-  ];
-  expect(conclude({ ...passWith(), gaps }, { strict: true }).exitCode).toBe(4);
+it('refuses to accept an id that does not exist', () => {
+  const accept = { 'order-of-sets': 'safe' };
+  expect(() => gapPolicySchema.parse({ accept })).toThrow('there is no gap');
 });
 
-describe('a gap that is newer than the policy', () => {
-  it('is shown with the version that would fail on it, after those that do fail', () => {
-    expect(gapsText(conclude(passWith('newer'), { strict: true }))).toBe(
-      [
-        'Gaps that do not fail this run (bisim explain ID says more)',
-        '  [newer] skipped',
-        '    next: Close it.',
-        "    It will fail the run once you set gaps.strict to '0.4'.\n",
-      ].join('\n'),
-    );
-    const { gaps } = conclude(passWith('newer', 'symmetry-assumed'), { strict: true });
-    expect(gaps.map(({ id }) => id)).toEqual(['symmetry-assumed', 'newer']);
-  });
-
-  it('fails once the policy is raised, unless it is accepted', () => {
-    const passed = conclude(passWith('newer'), { strict: true });
-    expect(conclude(passed, { strict: '0.4' }).exitCode).toBe(4);
-    expect(conclude(passed, { strict: '0.4', accept: { newer: 'safe' } }).exitCode).toBe(0);
-  });
-});
-
-it('keeps a retired id valid in a config', () => {
-  expect(gapPolicySchema.safeParse({ accept: { 'retired:M': 'safe' } }).success).toBe(true);
-});
-
-it('accepts a gap by its former id', () => {
+it('accepts a gap only by its own id', () => {
   const policy = gapPolicySchema.parse({ strict: true, accept: { 'bypassed-override': 'meant' } });
-  expect(conclude(passWith('partial-override'), { strict: true }).exitCode).toBe(4);
-  expect(conclude(passWith('partial-override'), policy).exitCode).toBe(0);
+  expect(conclude(passWith('partial-override'), policy).exitCode).toBe(4);
 });
 
 describe('a fatal gap that rests on a guess', () => {
@@ -106,9 +57,12 @@ describe('a fatal gap that rests on a guess', () => {
   });
 });
 
-it.each(['0.9', '0.4.0', 0.4, 'true'])('refuses strict: %j, and lists the versions', (strict) => {
-  const known = "false, true and the strings '0.3', '0.4', '0.5', '0.6'";
-  expect(() => gapPolicySchema.parse({ strict })).toThrow(known);
-  expect(() => rejectInvalidOptions('verify', { gaps: { strict } })).toThrow(known);
-  expect(() => conclude(passWith(), { strict } as never)).toThrow(known);
-});
+it.each(['0.3', '0.4', '0.5', '0.7', 0.6, 'true', null])(
+  'refuses strict: %j, and says what to write',
+  (strict) => {
+    const advice = 'write true in place of a version';
+    expect(() => gapPolicySchema.parse({ strict })).toThrow(advice);
+    expect(() => rejectInvalidOptions('verify', { gaps: { strict } })).toThrow(advice);
+    expect(() => conclude(passWith(), { strict } as never)).toThrow(advice);
+  },
+);

@@ -51,7 +51,7 @@ async function replay(
 /** The verdict, followed by what the binding would have to declare. */
 async function outcome(...args: Parameters<typeof replay>): Promise<string> {
   const { verdict, gaps = [] } = await replay(...args);
-  const undeclared = gaps.filter(({ id, since }) => id === 'undeclared-fault' && since === '0.5');
+  const undeclared = gaps.filter(({ id }) => id === 'undeclared-fault');
   return [verdict, ...undeclared.map(({ name }) => name)].join(' but ');
 }
 

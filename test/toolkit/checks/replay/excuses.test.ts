@@ -14,6 +14,6 @@ it.each([
   excuses.count(open);
   excuses.count(open);
   expect(excuses.gaps.filter(({ accepted }) => accepted === undefined)).toEqual([
-    { ...open, count: 2, since: '0.5' },
+    { ...open, count: 2 },
   ]);
 });

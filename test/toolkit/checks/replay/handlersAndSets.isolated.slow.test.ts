@@ -164,20 +164,11 @@ describe.skipIf(!hasJava)('a set in a constant', { timeout: 120_000 }, () => {
     `init: ({ Nodes }) => ({ holder: [...Nodes][${index}] }),
     actions: { Pass: (s) => ({ holder: (s.holder % 3) + 1 }) }`;
 
-  it('is sorted under the latest strictness', async () => {
-    const { failures } = await replay(['Ring'], startingAt(2), { gaps: { strict: true } });
-    expect(failures).toEqual([]);
-  });
-
-  it('is sorted without strict for code that needs it, with a gap', async () => {
-    const { verdict, gaps } = await replay(['Ring'], startingAt(2), { here: false });
-    expect(verdict).toBe('ok');
-    expect(gaps).toContainEqual(expect.objectContaining({ id: 'order-of-sets' }));
-  });
-
-  it('keeps its former order in a project of an earlier release', async () => {
-    const { failures } = await replay(['Ring'], startingAt(0), { gaps: { strict: true } });
-    expect(failures).toEqual([]);
+  it.each([false, true])('is sorted with strict: %s', async (strict) => {
+    const sorted = await replay(['Ring'], startingAt(2), { gaps: { strict } });
+    expect(sorted.failures).toEqual([]);
+    const asFirstMet = await replay(['Ring'], startingAt(0), { gaps: { strict } });
+    expect(asFirstMet.verdict).toBe('violation');
   });
 });
 
@@ -191,10 +182,8 @@ describe.skipIf(!hasJava)('a set in an argument', { timeout: 120_000 }, () => {
   it.each([
     { mode: 'guided', steps: 50 },
     { mode: 'simulate', checker: 'tlc', num: 5, depth: 10 },
-  ] as const)('has the order that strict chooses, in the mode $mode', async (options) => {
-    const failuresUnder = async (strict: true | '0.6') =>
-      (await replay(['Vote'], electingFirst, { ...options, gaps: { strict } })).failures;
-    expect(await failuresUnder('0.5')).toEqual([]);
-    expect((await failuresUnder('0.6'))[0]).toMatchObject({ action: 'Elect' });
+  ] as const)('is sorted in the mode $mode', async (options) => {
+    const { failures } = await replay(['Vote'], electingFirst, options);
+    expect(failures[0]).toMatchObject({ action: 'Elect' });
   });
 });

@@ -3,8 +3,6 @@ import { performance } from 'node:perf_hooks';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
-import type { GapPolicy } from '../../../../conformance/base/verdict/gapPolicy.ts';
-import { presumptionsOf } from '../../../../conformance/base/verdict/presumptions.ts';
 import type { CodeBinding } from '../../../../conformance/checks/replay/driver.ts';
 import { replay } from '../../../../conformance/checks/replay/replay.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
@@ -136,21 +134,6 @@ describe('a search with a spec', { timeout: 60_000 }, () => {
     const { depth } = schedules!.nearStart!;
     expect([verdict, schedules!.limit]).toEqual(['unknown', undefined]);
     expect([...racedIn]).toEqual(expect.arrayContaining(statesUpTo(depth)));
-  });
-});
-
-describe('the further calls of a strict project', () => {
-  const requiredOf = (policy: GapPolicy) =>
-    presumptionsOf({ strict: true, ...policy }).requiredRaces;
-
-  it('remain if a gap is excused for one binding', () => {
-    const accept = { 'short-races-unfinished:a': 'slow' };
-    const gaps = [{ id: 'unvisited-states', subject: 'a', count: 1 } as const];
-    expect(requiredOf({ accept, baseline: { gaps, samples: [] } })).toEqual(requiredOf({}));
-  });
-
-  it('are saved if it is accepted for all', () => {
-    expect(requiredOf({ accept: { 'short-races-unfinished': 'slow' } })).toEqual([]);
   });
 });
 

@@ -32,7 +32,7 @@ type Subject = {
 };
 type Actions = SpecFreeBinding<Subject>['actions'];
 
-async function check(actions: Actions, steps = 10_000, strict: boolean | '0.4' | '0.5' = false) {
+async function check(actions: Actions, steps = 10_000, strict = false) {
   const binding: SpecFreeBinding<Subject> = {
     name: 'application',
     start(_constants, _initial, runtime) {
@@ -110,19 +110,19 @@ describe('the short races', { timeout: 120_000 }, () => {
   );
 
   it('name the nearest state that they left out', { tags: 'full' }, async () => {
-    const { verdict, gaps, schedules } = await check(limited(100), 2_000, '0.4');
+    const { verdict, gaps, schedules } = await check(limited(100), 2_000, true);
     expect(verdict).toBe('ok');
     expect(gaps).toContain('unvisited-states');
     expect(schedules!.shortRaces!.unvisited).toEqual(Array.from({ length: 16 }, () => 'Pin'));
   });
 
   it(
-    'fail only the strictness of 0.4 if the budget ends beyond the initial state',
+    'fail a strict project if the budget ends beyond the initial state',
     { tags: 'full' },
     async () => {
       const actions = { ...workflow('Page'), ...counter(0) };
-      expect((await check(actions, 250, true)).verdict).toBe('ok');
-      expect((await check(actions, 250, '0.4')).verdict).toBe('unknown');
+      expect((await check(actions, 250)).verdict).toBe('ok');
+      expect((await check(actions, 250, true)).verdict).toBe('unknown');
     },
   );
 
@@ -196,7 +196,7 @@ describe('the search of each group', { timeout: 120_000 }, () => {
       skippedMs = 550_000;
       return db.add('count', 1);
     };
-    const late = await check({ Count }, 70, '0.4');
+    const late = await check({ Count }, 70);
     expect(late).toMatchObject({ verdict: 'ok', schedules: { groups: [{ isFinished: false }] } });
     expect(late.schedules!.limit?.unit).toBe('second');
     expect(late.advice).toContainEqual(expect.stringMatching(/--timeout \d{4}/));
@@ -211,20 +211,16 @@ describe('the search of each group', { timeout: 120_000 }, () => {
     expect(mergeScheduleCoverage(skipped, searched).groups).toMatchObject([{ isFinished: false }]);
   });
 
-  it(
-    'names an unfinished group, which fails only the strictness of 0.5',
-    { tags: 'full' },
-    async () => {
-      const actions = { ...workflow('Page'), ...reader(0) };
-      const { verdict, schedules } = await check(actions, 800, '0.4');
-      expect(verdict).toBe('ok');
-      expect(schedules!.groups).toMatchObject([
-        { calls: Object.keys(workflow('Page')), isFinished: false },
-        { calls: ['Read0'], isFinished: true },
-      ]);
-      expect((await check(actions, 500, '0.5')).verdict).toBe('unknown');
-    },
-  );
+  it('names an unfinished group, which fails a strict project', { tags: 'full' }, async () => {
+    const actions = { ...workflow('Page'), ...reader(0) };
+    const { verdict, schedules } = await check(actions, 800);
+    expect(verdict).toBe('ok');
+    expect(schedules!.groups).toMatchObject([
+      { calls: Object.keys(workflow('Page')), isFinished: false },
+      { calls: ['Read0'], isFinished: true },
+    ]);
+    expect((await check(actions, 800, true)).verdict).toBe('unknown');
+  });
 });
 
 it('does not miss a pair that `overlap.caller` forbids', async () => {

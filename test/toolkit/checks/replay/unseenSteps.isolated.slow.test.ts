@@ -31,7 +31,7 @@ async function check<Store extends object>(
   const gaps = report
     .gaps!.filter(({ isNote, accepted }) => !isNote && !accepted)
     // These few steps complete the short races, but not the search of a whole group.
-    .filter(({ id, since }) => id !== 'unvisited-states' || since !== '0.5');
+    .filter(({ id, text }) => id !== 'unvisited-states' || !text.includes('two and three calls'));
   return { outcome: [report.verdict, ...gaps.map(({ id }) => id)], failure: report.failures[0] };
 }
 

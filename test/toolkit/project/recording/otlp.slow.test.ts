@@ -144,14 +144,14 @@ it.each([
   const text = [first, second].map((times) => JSON.stringify(logBatch(times))).join('\n');
   const { events, gaps } = await read(text);
   expect(events).toHaveLength(count);
-  expect(gaps).toMatchObject([{ id: 'repeated-span', since: '0.5' }]);
+  expect(gaps).toMatchObject([{ id: 'repeated-span' }]);
 });
 
-it('reports a file that only repeats another under the strictness of 0.4', async () => {
+it('reports a file that only repeats another', async () => {
   const paths = ['first.json', 'second.json'];
   for (const path of paths) writeFileSync(join(project.root, path), JSON.stringify(logBatch([7])));
   const { traces } = await readTraces(paths, { ...options, from: project.root, merge: true });
-  expect(traces[0]!.gaps).toMatchObject([{ id: 'empty-recording', since: '0.4' }]);
+  expect(traces[0]!.gaps).toMatchObject([{ id: 'empty-recording' }]);
 });
 
 const withEmpty = [{ key: 'n', value: { arrayValue: { values: [{}] } } }];

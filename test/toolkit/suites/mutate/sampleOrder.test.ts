@@ -5,9 +5,9 @@ import { mutantsOf } from '../../../../conformance/suites/mutate/edit.ts';
 import { mutantRow } from '../../../../conformance/suites/mutate/findings.ts';
 import { inSampleOrder } from '../../../../conformance/suites/mutate/sampleOrder.ts';
 
-function survivorsOf(text: string, blocks: CodeBlock[] = [], strictVersion?: '0.4') {
+function survivorsOf(text: string, blocks: CodeBlock[] = []) {
   const code = { files: { 'f.ts': 'source' }, blocks, unmeasured: [] as never[] } as const;
-  const sources = { root: '/', seed: 1, code, strictVersion, texts: new Map([['/f.ts', text]]) };
+  const sources = { root: '/', seed: 1, code, texts: new Map([['/f.ts', text]]) };
   const hole = { verdict: 'hole', by: '', reason: '', seconds: 0, cached: false } as const;
   const mutants = mutantsOf('code', codeEdits('/f.ts', text), sources);
   return inSampleOrder(mutants, sources).map((mutant) => mutantRow(mutant, hole, sources));
@@ -30,10 +30,9 @@ it('leaves a branch that never ran, and its condition, to coverage', () => {
   expect(survivorsOf(functions('a'), [block]).map(({ line }) => line)).toEqual([5]);
 });
 
-it('tries events and clean-up last, except under the strictness of an earlier sample', () => {
+it('tries events and clean-up last', () => {
   const text = `function f(s) {\ns.emit('x');\nclearTimeout(s.t);\nconst y = s.a + s.b;\n}`;
   expect(survivorsOf(text)[0]!.line).toBe(4);
-  expect(survivorsOf(text, [], '0.4').at(-1)!.line).toBe(4);
 });
 
 it('leaves out a function that ran only in start, but not the callbacks that it created', () => {

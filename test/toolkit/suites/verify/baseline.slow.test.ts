@@ -158,15 +158,13 @@ describe.skipIf(!hasJava)('a baseline', { timeout: 180_000 }, () => {
     expect((await verify()).exitCode).toBe(0);
   });
 
-  it('reports a changed survivor, and keeps the verdict of an older strictness', async () => {
-    edit('bisim.config.ts', "'0.6'", "'0.5'");
+  it('reports a changed survivor', async () => {
     edit('src/gate.ts', /return \[.*/, '');
     expect(await verify()).toMatchObject({
-      exitCode: 0,
+      exitCode: 4,
       open: [
         {
           id: 'changed-unchecked-code',
-          strictSince: '0.6',
           text: expect.stringContaining('- return [inside'),
         },
       ],

@@ -132,24 +132,20 @@ describe.skipIf(!hasJava)('generated mutants', { timeout: 240_000 }, () => {
     },
   );
 
-  it(
-    'of a workspace package do not fail a strictness that ran none of them',
-    { tags: 'full' },
-    async () => {
-      project.write({
-        'notes/package.json': { exports: './index.ts' },
-        'notes/index.ts':
-          'export function add(n: number) { String(n); Number(n); Boolean(n); Object(n); }',
-        'src/jar.ts': `export * from 'notes';`,
-        'test/jar.ts': binding('add(n) ?? (n + k > 3 || k === 2 ? undefined : n + k)'),
-      });
-      symlinkSync(join(project.root, 'notes'), join(project.root, 'node_modules/notes'));
-      expect(await verify()).toMatchObject({
-        exitCode: 0,
-        survivors: Array(4).fill({ strictSince: '0.5' }),
-      });
-    },
-  );
+  it('of a workspace package fail a strict project too', { tags: 'full' }, async () => {
+    project.write({
+      'notes/package.json': { exports: './index.ts' },
+      'notes/index.ts':
+        'export function add(n: number) { String(n); Number(n); Boolean(n); Object(n); }',
+      'src/jar.ts': `export * from 'notes';`,
+      'test/jar.ts': binding('add(n) ?? (n + k > 3 || k === 2 ? undefined : n + k)'),
+    });
+    symlinkSync(join(project.root, 'notes'), join(project.root, 'node_modules/notes'));
+    expect(await verify()).toMatchObject({
+      exitCode: 4,
+      survivors: Array(4).fill({ id: 'surviving-mutant' }),
+    });
+  });
 
   it('leave an open gap if there are none', { tags: 'full' }, async () => {
     project.write({
@@ -158,9 +154,7 @@ describe.skipIf(!hasJava)('generated mutants', { timeout: 240_000 }, () => {
     });
     const flags = ['--checker', 'engine', '--jar', (await testJar()).path];
     const { report } = await verifyInProcess(project, flags);
-    expect(report.gaps).toContainEqual(
-      expect.objectContaining({ id: 'unsampled-code', strictSince: '0.5' }),
-    );
+    expect(report.gaps).toContainEqual(expect.objectContaining({ id: 'unsampled-code' }));
   });
 
   it(

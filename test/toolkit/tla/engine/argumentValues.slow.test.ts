@@ -15,9 +15,8 @@ import {
   type ArgumentEvaluator,
   type EvaluatedArguments,
 } from '../../../../conformance/tla/spec/arguments.ts';
-import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
+import { parseCfg, readCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { readSpecBehaviour } from '../../../../conformance/tla/spec/declarations.ts';
-import { readEffectiveCfg } from '../../../../conformance/tla/spec/effectiveCfg.ts';
 import {
   checkWithoutGraph,
   graphOfModel,
@@ -181,10 +180,7 @@ Next ==
             module: join(dirname(path), `${model['module'] ?? model['model']!.split('-')[0]}.tla`),
             libraryPaths,
           };
-          const cfg = readEffectiveCfg({
-            ...source,
-            cfg: join(dirname(path), model['cfg'] ?? `${model['model']}.cfg`),
-          });
+          const cfg = readCfg(join(dirname(path), model['cfg'] ?? `${model['model']}.cfg`));
           if (await compareWithTlc({ ...source, cfg })) comparedCount += 1;
         }
       }

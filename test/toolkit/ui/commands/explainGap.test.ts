@@ -19,7 +19,7 @@ it(
       const { text, report } = await runExplain(`[${id}]`, { cwd });
       const parsed = explainReportSchema.parse(report);
       expect(parsed).toEqual(report);
-      const steps = kind.isRetired ? [] : [kind.next, kind.nextIn?.verify, kind.nextIn?.vitest];
+      const steps = [kind.next, kind.nextIn?.verify, kind.nextIn?.vitest];
       for (const part of [kind.meaning, kind.why, kind.details, ...steps])
         expect(unwrapped(text)).toContain(unwrapped(part ?? ''));
       const isAcceptable = gapPolicySchema.safeParse({ accept: { [id]: 'a reason' } }).success;

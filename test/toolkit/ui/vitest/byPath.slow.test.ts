@@ -67,18 +67,13 @@ describe.skipIf(!hasJava)('a binding that is given by its path', () => {
     expect(second).toEqual(first);
   });
 
-  it('is selected by the filters of both 0.4.0 and 0.5.0', async () => {
-    const results = await runVitest('-t', 'Dial.tla tour 1|random paths conform$');
+  it('is selected by a filter of titles', async () => {
+    const results = await runVitest('-t', 'Dial.tla path 1|random paths conform$');
     const failed = results.map((tests) =>
       Object.keys(tests).filter((title) => tests[title] === 'failed'),
     );
-    const expected = [expect.stringMatching(/^tour 1: Turn/), 'random paths conform'];
+    const expected = [expect.stringMatching(/^path 1: Turn/), 'random paths conform'];
     expect(failed).toEqual([expected, expected]);
-  });
-
-  it('is not brought back by its former title if a filter excludes it', async () => {
-    const [tests] = await runVitest('path.test', '-t', '^(?!.*random paths)');
-    expect(tests).toMatchObject({ 'random paths conform': 'skipped' });
   });
 
   it('is judged by the matchers', async () => {

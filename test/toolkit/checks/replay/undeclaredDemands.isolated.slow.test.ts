@@ -1,4 +1,4 @@
-/** What the version of strictness and a saved failure demand of code whose binding does not say. */
+/** What a search and a saved failure demand of code whose binding does not say. */
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
 import type { OverlapOptions } from 'bisim';
 import { scratchTables } from 'bisim/dynamodb';
@@ -57,20 +57,18 @@ describe('code that stops after a fault', () => {
   const stopping = counter(leakingLock);
   const call = { take: 'Set' };
   const fault = { take: 'Set: before set#1: fail', insteadOf: 'Set: before set#1' };
-  const released = (...decisions: Decision[]): string =>
+  const withoutMayStop = (...decisions: Decision[]): string =>
     JSON.stringify({ schema: 'bisim.schedule.1', seed: 1, decisions });
 
   it.each([
     [false, 'ok'],
     [true, 'unknown'],
-    ['0.4', 'violation'],
-    ['0.5', 'unknown'],
   ] as const)('with strict: %s, gets %s', async (strict, verdict) => {
     expect((await search(stopping, strict)).verdict).toBe(verdict);
   });
 
-  it('fails the schedule that a release saved for it, and names the declaration', async () => {
-    const { failures } = await repeat(stopping, released(call, fault));
+  it('fails the schedule that was saved for it, and names the declaration', async () => {
+    const { failures } = await repeat(stopping, withoutMayStop(call, fault));
     expect(failures[0]?.text).toContain('recovers: false');
   });
 
@@ -80,7 +78,7 @@ describe('code that stops after a fault', () => {
     ['meets no faults', 'ok', counter(leakingLock, { faults: 0 })],
     ['may stop', 'ok', counter(leakingLock, { recovers: false })],
   ])('and %s gets %s from that schedule', async (_, verdict, binding) => {
-    expect((await repeat(binding, released(call, fault))).verdict).toBe(verdict);
+    expect((await repeat(binding, withoutMayStop(call, fault))).verdict).toBe(verdict);
   });
 
   it.each([
@@ -89,34 +87,28 @@ describe('code that stops after a fault', () => {
     'threw: a store call of Set failed, and Set threw: busy, unlike in a sequential run',
     'forbidden: a store call of Set failed, and Set returned "busy", unlike in a sequential run',
     'the bug of last March',
-  ])('fails a released schedule with the description "%s"', async (description) => {
-    const saved = JSON.stringify({ ...JSON.parse(released(call, fault)), description });
+  ])('fails a schedule without `mayStop` that has the description "%s"', async (description) => {
+    const saved = JSON.stringify({ ...JSON.parse(withoutMayStop(call, fault)), description });
     expect((await repeat(stopping, saved)).verdict).toBe('violation');
   });
 
-  it.each([
-    ['0.5', 'undeclared-fault:Set', 'ok'],
-    ['0.5', 'undeclared-fault:Other', 'unknown'],
-    ['0.6', 'undeclared-fault:Set', 'violation'],
-    [false, 'undeclared-fault:Other', 'violation'],
-    ['0.5', 'unrun-code', 'violation'],
-  ] as const)('with strict: %s and %s accepted, gets %s from it', async (strict, key, verdict) => {
-    const gaps = { strict, accept: { [key]: 'on purpose', 'unchecked-final-state': 'a lock' } };
-    expect((await repeat(stopping, released(call, fault), gaps)).verdict).toBe(verdict);
+  it('fails that schedule although its stop is an accepted gap', async () => {
+    const gaps = { strict: true, accept: { 'undeclared-fault:Set': 'on purpose' } };
+    expect((await repeat(stopping, withoutMayStop(call, fault), gaps)).verdict).toBe('violation');
   });
 
-  it('fails its own saved failure at any strictness', async () => {
-    const saved = await savedFailureOf(stopping, '0.4');
-    expect((await repeat(stopping, saved, { strict: '0.5' })).verdict).toBe('violation');
+  it('fails its own saved failure without `recovers: true` too', async () => {
+    const saved = await savedFailureOf(counter(leakingLock, { recovers: true }));
+    expect((await repeat(stopping, saved)).verdict).toBe('violation');
   });
 
   it('passes the saved failures of other bugs', async () => {
     const swallowing = counter((work) => () => work().catch(() => undefined));
     const saved = await savedFailureOf(swallowing);
     expect((await repeat(stopping, saved)).verdict).toBe('ok');
-    const asOfRelease = JSON.stringify({ ...JSON.parse(saved), mayStop: undefined });
-    expect((await repeat(stopping, asOfRelease)).verdict).toBe('ok');
-    expect((await repeat(stopping, released(call))).verdict).toBe('ok');
+    const older = JSON.stringify({ ...JSON.parse(saved), mayStop: undefined });
+    expect((await repeat(stopping, older)).verdict).toBe('ok');
+    expect((await repeat(stopping, withoutMayStop(call))).verdict).toBe('ok');
   });
 
   it('fails its schedule although the time budget is spent', async () => {
@@ -126,6 +118,51 @@ describe('code that stops after a fault', () => {
     const { signal } = new AbortController();
     const request = { binding, signal, timeoutMs: 60_000, settings: { ...settings, budgetMs: 0 } };
     expect((await replay(target, request)).verdict).toBe('violation');
+  });
+});
+
+describe('code that refuses every call after a fault', () => {
+  type Place = 'in a transaction' | 'outside a transaction';
+
+  function ledger(place: Place, overlap: OverlapOptions = {}) {
+    const binding: SpecFreeBinding<{ row: object; set: () => unknown }> = {
+      name: 'ledger',
+      overlap,
+      start(_constants, _initial, runtime) {
+        const row = { n: 0 };
+        const table = { set: async () => void (row.n = 1) };
+        const transaction = async (work: (handle: typeof table) => Promise<void>) => work(table);
+        const store = runtime.interleave({ ...table, transaction }, { callbacks: true });
+        let hasStopped = false;
+        const stop = (error: unknown) => {
+          hasStopped = true;
+          throw error;
+        };
+        async function set() {
+          if (hasStopped) throw new Error('stopped');
+          if (place === 'outside a transaction') return store.set().catch(stop);
+          return store.transaction((handle) => handle.set().catch(stop));
+        }
+        return { row, set };
+      },
+      actions: { Set: ({ set }) => set() },
+      observe: ({ row }) => ({ ...row }),
+    };
+    return binding;
+  }
+
+  it('is a gap if the fault struck in a transaction', async () => {
+    const { verdict, gaps } = await search(ledger('in a transaction'));
+    expect(verdict).toBe('ok');
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'undeclared-fault', name: 'Set' }));
+  });
+
+  it.each([
+    ['in a transaction', { recovers: true }, 'violation'],
+    ['outside a transaction', {}, 'violation'],
+    ['outside a transaction', { recovers: false }, 'ok'],
+  ] as const)('%s, with the options %j, gets %s', async (place, overlap, verdict) => {
+    expect((await search(ledger(place, overlap))).verdict).toBe(verdict);
   });
 });
 
@@ -158,20 +195,9 @@ describe("a failure after a store's choice", () => {
 
   const silent = users((db) => () => clear(db, 2));
 
-  it.each([true, '0.4'] as const)(
-    'is a later gap with strict: %s, even if silent',
-    async (strict) => {
-      const { failures, gaps } = await search(silent, strict);
-      expect(failures).toEqual([]);
-      expect(gaps).toContainEqual(
-        expect.objectContaining({ name: 'unprocessed-rounds', strictSince: '0.5' }),
-      );
-    },
-  );
-
   it('stands once it is saved, until the call gives up openly', async () => {
-    const saved = await savedFailureOf(silent, '0.5');
-    expect((await repeat(silent, saved, { strict: '0.4' })).verdict).toBe('violation');
+    const saved = await savedFailureOf(silent);
+    expect((await repeat(silent, saved)).verdict).toBe('violation');
     const throwing = users((db) => () => clear(db, 2, 'throttled'));
     expect((await repeat(throwing, saved)).verdict).toBe('ok');
   });
