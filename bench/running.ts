@@ -13,7 +13,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Path } from '../conformance/tla/graph/tour.ts';
 import { Random } from '../conformance/base/runtime/random.ts';
 import { defineRunningBinding } from '../conformance/project/binding/runningBinding.ts';
-import { replayRunning } from '../conformance/ui/library/replayGraph.ts';
+import { inGuardedRun } from '../conformance/base/userCode/valueRun.ts';
+import { replayPaths } from './replayPaths.ts';
 import type { TlaValue } from '../conformance/tla/value/value.ts';
 import { graphOf, labelsOf, type Model } from './modelGraph.ts';
 
@@ -118,13 +119,13 @@ for (const [name, wait] of [
   for (let i = 0; i < times; i += 1) {
     const cpu = process.cpuUsage();
     const paths = randomPaths(count, i + 1);
-    const result = await replayRunning(graph, bindingOf(wait), {
-      ...{ constants: {}, parameterNames, paths },
-    });
+    const binding = bindingOf(wait);
+    const options = { constants: {}, parameterNames, paths };
+    const result = await inGuardedRun(binding, () => replayPaths(graph, binding, options));
     const used = process.cpuUsage(cpu);
     const seconds = (used.user + used.system) / 1e6;
     if (result.verdict !== 'ok' || result.steps !== count * length)
-      throw new Error(result.failed[0]?.failure.text ?? `${result.steps} steps`);
+      throw new Error(result.failed[0]?.failure.summary ?? `${result.steps} steps`);
     console.log(
       `${name}: ${result.steps} steps, ${result.coverage.replayed} edges, ` +
         `${result.seconds.toFixed(2)} s, CPU ${seconds.toFixed(2)} s, ` +

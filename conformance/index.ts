@@ -3,7 +3,6 @@ export { defineConfig } from './config.ts';
 export type { Config, ConfigInput } from './config.ts';
 export { verify } from './ui/library/verify.ts';
 export type { VerifyOptions, VerifyResult } from './ui/library/verify.ts';
-export { verifyReportSchema } from './results/schemas/verifyReport.ts';
 export type { ModelReport, MutantReport, VerifyReport } from './results/schemas/verifyReport.ts';
 export { defineHarness } from './project/binding/harness.ts';
 export type {
@@ -34,7 +33,6 @@ export { defineCluster } from './checks/fuzz/cluster.ts';
 export type { Cluster, ClusterNetwork, NodeContext, ClientReply } from './checks/fuzz/cluster.ts';
 export { fuzzCluster } from './ui/library/fuzzCluster.ts';
 export type { ClusterSource, FuzzClusterOptions } from './checks/fuzz/fuzzCluster.ts';
-export { fuzzReportSchema } from './results/schemas/fuzzReport.ts';
 export type { FuzzReport } from './results/schemas/fuzzReport.ts';
 export type { InterleaveOptions } from './base/runtime/runtime.ts';
 export type {
@@ -51,38 +49,17 @@ export type {
   Runtime,
   RuntimeOptions,
 } from './base/runtime/runtime.ts';
-export { BehaviourRunner, replayGraph, runBehaviour } from './ui/library/replayGraph.ts';
+export { replayGraph } from './ui/library/replayGraph.ts';
 export type { Failure, ReplayOptions, ReplayResult } from './ui/library/replayGraph.ts';
-export { traceOf } from './checks/replay/pure/behaviours.ts';
 export { stateGraph, simulate } from './checks/modelCheck/library.ts';
 export { runTlc } from './tla/tlc/run.ts';
-export { readSpec } from './tla/spec/declarations.ts';
 export { findJava, getJava, type JavaOptions } from './tla/tlc/java.ts';
-export { getJar } from './tla/tlc/jar.ts';
 export type { TlcOptions } from './tla/tlc/run.ts';
 export type { TlcResult } from './tla/tlc/result.ts';
-export { edgeTours, shortestPath } from './tla/graph/tour.ts';
 export type { EdgeLabel, StateGraph } from './tla/graph/graph.ts';
-export { readItf, writeItf } from './tla/graph/traces/itf.ts';
-export {
-  readNdjsonTrace,
-  readNdjsonTraces,
-  writeNdjsonTrace,
-} from './tla/graph/traces/ndjsonTrace.ts';
 export type { Trace } from './tla/graph/traces/simulation.ts';
-export type {
-  NamedStep,
-  NamedTrace,
-  ReadTraceOptions,
-  TraceFacts,
-} from './tla/graph/traces/traceFile.ts';
-export { decodeGraph, encodeGraph } from './tla/graph/saved/savedGraph.ts';
-export { ValueTable } from './tla/value/table.ts';
 export { isModelValue, memo, modelValue } from './tla/value/value.ts';
 export type { ModelValue, TlaValue } from './tla/value/value.ts';
-export { typesOf } from './checks/types/typesOf.ts';
-export { staleTypes } from './checks/types/staleTypes.ts';
-export type { StaleTypes } from './checks/types/staleTypes.ts';
 export type {
   Bound,
   Schemas,
@@ -90,10 +67,8 @@ export type {
   TypedRunningBinding,
   TypedSpec,
 } from './checks/types/typedBinding.ts';
-export { typesReportSchema } from './results/schemas/typesReport.ts';
 export { mutateBinding } from './ui/library/mutateBinding.ts';
 export type { MutateBindingOptions } from './suites/mutate/mutateBinding.ts';
-export { mutateReportSchema } from './results/schemas/mutateReport.ts';
 export type { MutateReport } from './results/schemas/mutateReport.ts';
 /** Generated types import zod from here, so that they work wherever the toolkit is installed. */
 export { z } from 'zod';
@@ -122,7 +97,7 @@ export type { ReplayBindingOptions } from './checks/replay/replayBinding.ts';
 export type { ReplayOutcome } from './ui/library/replayBinding.ts';
 export type { BindingSource } from './project/config/bindingFiles.ts';
 export { assertOk } from './ui/library/assertOk.ts';
-export { replayRunning, walkRunning } from './ui/library/replayGraph.ts';
+export { walkRunning } from './ui/library/replayGraph.ts';
 export type { ReplayFindings } from './ui/library/replayGraph.ts';
 export type { TraceCoverage } from './checks/validate/traceCoverage.ts';
 export { createOracle, StepRefused } from './ui/library/createOracle.ts';

@@ -2,7 +2,7 @@
  * The package entry `bisim/recorder`, with which a program records its steps. It imports only
  * Node's file system module, so that production code can include it.
  */
-export { change, Change } from './project/recording/change.ts';
+export { change, type Change } from './project/recording/change.ts';
 export { createRecorder } from './project/recording/recorder.ts';
 export type {
   Clock,
@@ -12,6 +12,5 @@ export type {
   RecorderOptions,
   RecordOptions,
 } from './project/recording/recorder.ts';
-export { NotRecordableError } from './project/recording/encodeValue.ts';
 export { modelValue } from './tla/value/value.ts';
 export type { TlaValue } from './tla/value/value.ts';

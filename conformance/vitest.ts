@@ -20,7 +20,6 @@ export { replayTrace } from './ui/vitest/replayTrace.ts';
 export type { ModelFlags } from './project/config/flagModel/modelFlags.ts';
 export type { ExecProgram, ReplayTraceOptions } from './ui/vitest/checkTrace.ts';
 export { bisimPlugin } from './ui/vitest/specFilesPlugin.ts';
-export { registerMatchers };
 export type { ConformOptions };
 
 declare module 'vitest' {

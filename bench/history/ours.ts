@@ -11,7 +11,7 @@ import { runInNewContext } from 'node:vm';
 import type * as History from '../../conformance/history.ts';
 
 const built = new URL('../../dist/conformance/history.js', import.meta.url).href;
-const { checkLinearizable, kvModel, readHistoryFile } = (await import(built)) as typeof History;
+const { checkLinearizable, kv, readHistoryFile } = (await import(built)) as typeof History;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -23,7 +23,7 @@ const { values, positionals } = parseArgs({
     explain: { type: 'string', default: '0' },
   },
 });
-const model = kvModel(JSON.parse(values.init));
+const model = { ...kv, init: JSON.parse(values.init) as unknown };
 const budget = Number(values.budget);
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as (options?: { type: 'minor' }) => void;

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { readResultFile } from '../../conformance/ui/explore/results/readResultFile.ts';
 import { unpackSteps } from '../../conformance/ui/explore/results/savedSteps.ts';
-import { decodeGraph } from '../../conformance/index.ts';
+import { decodeGraph } from '../../conformance/tla/graph/saved/savedGraph.ts';
 import { readRecording } from '../../conformance/checks/modelCheck/recordedGraph.ts';
 import { findJava } from '../../conformance/tla/tlc/java.ts';
 

@@ -37,6 +37,7 @@ import {
   engineIsImportedThroughEntries,
 } from './rules/directoryLayers.ts';
 import * as importRules from './rules/importRules.ts';
+import { entriesExportPublicNames } from './rules/publicNames.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './rules/runtimeImports.ts';
 import * as specs from './rules/specs.ts';
 import { specsPage } from './rules/specsPage.ts';
@@ -60,6 +61,7 @@ const rules: Record<string, Rule> = {
   'has text on every page': style.pagesHaveText,
   'has no broken links': linksResolve,
   'quotes only tested code in the manual': excerptsAreTested,
+  'exports the public names, and no others': entriesExportPublicNames,
   'has named exports only': style.noDefaultExports,
   'has files of re-exports only at the entry points of the package and the engine':
     style.onlyEntriesAreBarrels,

@@ -7,7 +7,7 @@ import type { Alarm } from '../../src/services/availability/alarms.ts';
 import { Availability } from '../../src/services/availability/availability.ts';
 import { Canary } from '../../src/services/availability/canary.ts';
 import type { SentReport } from '../../src/services/availability/report.ts';
-import { clientReportMs } from '../../src/services/availability/reportAvailability.ts';
+import { clientReportMs } from '../../src/services/availability/report.ts';
 import { Reporter } from '../../src/services/availability/reporter.ts';
 import { subjectOf } from '../../src/services/availability/subject.ts';
 import { zonesOf } from '../../src/services/region/configValidation.ts';

@@ -2,7 +2,6 @@
 import { operationText, withLocation } from '../../results/history/operationText.ts';
 import type { Place } from './inputsText.ts';
 import type { HistoryEvidence, LongestPrefix } from '../../results/history/evidence.ts';
-import { printable } from '../../base/text/printable.ts';
 import { counted } from '../../base/text/quantities.ts';
 import type { FileResult } from '../../checks/linearize/linearizeFiles.ts';
 
@@ -55,17 +54,4 @@ export function prefixLines(prefix: LongestPrefix): string[] {
     `State after the prefix: ${state}. Candidates for the next operation:`,
     ...refused.map((each) => `  ${each.told ?? operationText(each.operation)}: ${each.why}`),
   ];
-}
-
-/** Formats the verdict on one file, with its reason, evidence and notes. */
-export function linearizeText(result: FileResult): string {
-  const { file, verdict, operations, seconds } = result;
-  const heading = `${file}: ${verdict} (${operations} operations, ${seconds.toFixed(3)} s)`;
-  const lines = [
-    heading,
-    ...historyLines(result),
-    ...historyNotes(result),
-    ...(result.advice === undefined ? [] : [result.advice]),
-  ];
-  return `${lines.map(printable).join('\n  ')}\n`;
 }

@@ -9,22 +9,12 @@ import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import type { Binding } from '../../project/binding/binding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
-import type { Path } from '../../tla/graph/tour.ts';
-import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import { withDeadline } from '../../base/limits/deadline.ts';
 import { TimeLimitError, timerMsMax } from '../../base/userCode/watchdog.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
 import { gap, withSubject, type Claim } from '../../base/verdict/findings.ts';
-import {
-  driverFor,
-  type CodeBinding,
-  type Driver,
-  type PathResult,
-  type Probe,
-} from '../../checks/replay/driver.ts';
+import { driverFor, type CodeBinding, type PathResult } from '../../checks/replay/driver.ts';
 import { bindingGaps } from '../../checks/replay/findings.ts';
-import { BehaviourRunner as UnguardedRunner } from '../../checks/replay/pure/behaviours.ts';
-import type { BehaviourOptions, BehaviourResult } from '../../checks/replay/pure/behaviours.ts';
 import {
   replayEdges,
   runToEnd,
@@ -35,12 +25,7 @@ import {
   type ReplayOptions as EdgeOptions,
   PureReplayContext,
 } from '../../checks/replay/pure/pureReplayContext.ts';
-import {
-  ConcurrentRunner,
-  type GraphRun,
-  type RunnerOptions,
-  runPaths,
-} from '../../checks/replay/runner.ts';
+import { ConcurrentRunner, type GraphRun, type RunnerOptions } from '../../checks/replay/runner.ts';
 import { timeoutReason, ThreadGuard } from '../../checks/replay/timeLimit.ts';
 import { runWalks, type WalkOptions } from '../../checks/replay/walks.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
@@ -169,111 +154,40 @@ function replayGraphGuarded<S>(
   }
 }
 
-/**
- * Replays traces of one model against a pure binding, reusing its setup between traces. A trace that
- * exceeds `timeoutMs` throws a `TimeLimitError`.
- */
-export class BehaviourRunner<S> extends UnguardedRunner<S> {
-  readonly #guard: ThreadGuard<Binding<S>>;
-
-  /** Every trace must have the same variables and value table as `template`. */
-  constructor(
-    template: Pick<Trace, 'variables' | 'values'>,
-    binding: Binding<S>,
-    options: BehaviourOptions & TimeLimit,
-  ) {
-    const guard = new ThreadGuard(binding, options.timeoutMs);
-    super(template, guard.binding, options);
-    this.#guard = guard;
-  }
-
-  override run(trace: Trace, probe?: Probe): WithText<BehaviourResult> {
-    return resultWithText(this.#guard.runSync(() => super.run(trace, probe)));
-  }
-
-  override runTour(graph: StateGraph, path: Path): WithText<BehaviourResult> {
-    return resultWithText(this.#guard.runSync(() => super.runTour(graph, path)));
-  }
-}
-
-/** Replays one trace against a pure binding. For many traces, {@link BehaviourRunner} is faster. */
-export function runBehaviour<S>(
-  trace: Trace,
-  binding: Binding<S>,
-  options: BehaviourOptions & TimeLimit,
-): WithText<BehaviourResult> {
-  return new BehaviourRunner(trace, binding, options).run(trace);
-}
-
-/**
- * Replays paths against a running binding. If `offers` is set, it also checks that the code refuses
- * the actions that the model disables.
- */
-export function replayRunning<S>(
-  graph: StateGraph,
-  binding: RunningBinding<S>,
-  options: PathOptions<RunnerOptions> & { readonly paths: Iterable<Path> },
-): Promise<GraphRun<Failure> & ReplayFindings> {
-  // A path without edges asks only for the comparison of its initial state.
-  let emptyPaths = 0;
-  return runGuarded(
-    graph,
-    binding,
-    { ...options, ...callbacksWithText(options) },
-    (driver, guarded) =>
-      runPaths(driver, guarded, options.paths, (path) => {
-        if (path.edges.length === 0) emptyPaths += 1;
-        return driver.follow(path);
-      }),
-  ).then((run) => withPathFindings(run, binding, run.steps || emptyPaths));
-}
-
 /** Tests a running binding on seeded random walks that favour edges not yet covered. */
-export function walkRunning<S>(
+export async function walkRunning<S>(
   graph: StateGraph,
   binding: RunningBinding<S>,
   options: PathOptions<WalkOptions>,
 ): Promise<GraphRun<Failure> & ReplayFindings> {
-  return runGuarded(graph, binding, { ...options, ...callbacksWithText(options) }, runWalks).then(
-    (run) => withPathFindings(run, binding),
-  );
-}
-
-function withPathFindings(
-  run: GraphRun,
-  binding: CodeBinding,
-  evidence = run.steps,
-): GraphRun<Failure> & ReplayFindings {
-  const failed = run.failed.map(({ number, failure }) => ({ number, failure: withText(failure) }));
-  const failure = failed[0]?.failure;
-  return withFindings({ ...run, failed }, binding, { evidence, scope: 'sampled', failure });
-}
-
-async function runGuarded<Options extends RunnerOptions & TimeLimit>(
-  ...[graph, binding, options, strategy]: Parameters<typeof runWithinLimit<Options>>
-): Promise<GraphRun> {
   if (pathOf(binding) !== undefined)
     throw new UsageError(
       'no-binding',
       'this function shares its graph and its results with the binding, and so needs its value',
       "For a path, call replayBinding with the mode 'tours' or 'walk'.",
     );
-  return inGuardedRun(binding, () => runWithinLimit(graph, binding, options, strategy));
+  const walkOptions = { ...options, ...callbacksWithText(options) };
+  const run = await inGuardedRun(binding, () => walkWithinLimit(graph, binding, walkOptions));
+  const failed = run.failed.map(({ number, failure }) => ({ number, failure: withText(failure) }));
+  return withFindings({ ...run, failed }, binding, {
+    evidence: run.steps,
+    scope: 'sampled',
+    failure: failed[0]?.failure,
+  });
 }
 
-async function runWithinLimit<Options extends RunnerOptions & TimeLimit>(
+async function walkWithinLimit(
   graph: StateGraph,
   binding: CodeBinding,
-  options: Options,
-  strategy: (driver: Driver, options: Options) => Promise<GraphRun>,
+  options: WalkOptions & TimeLimit,
 ): Promise<GraphRun> {
   const { timeoutMs = Infinity, signal: callerSignal = new AbortController().signal } = options;
-  if (timeoutMs > timerMsMax) return strategy(driverFor(graph, binding, options), options);
+  if (timeoutMs > timerMsMax) return runWalks(driverFor(graph, binding, options), options);
   const guard = new ThreadGuard(binding, timeoutMs);
   return withDeadline(callerSignal, timeoutMs, async (signal) => {
     const driver = driverFor(graph, guard.binding, { ...options, signal });
-    // This runner runs nothing. It provides an empty result with the elapsed time if the strategy
-    // has to be abandoned.
+    // This runner runs nothing. It provides an empty result with the elapsed time if the walks
+    // have to be abandoned.
     const emptyRunner = new ConcurrentRunner(driver, options);
     const failed: GraphRun['failed'][number][] = [];
     const onPath: RunnerOptions['onPath'] = (number, result) => {
@@ -281,7 +195,7 @@ async function runWithinLimit<Options extends RunnerOptions & TimeLimit>(
       options.onPath?.(number, result);
     };
     try {
-      const run = await guard.run(() => strategy(driver, { ...options, onPath }));
+      const run = await guard.run(() => runWalks(driver, { ...options, onPath }));
       const timedOut = run.reason !== undefined && signal.aborted && !callerSignal.aborted;
       return timedOut ? { ...run, reason: timeoutReason(timeoutMs) } : run;
     } catch (error) {

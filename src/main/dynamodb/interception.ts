@@ -16,8 +16,9 @@ import {
   refuse,
   storeError,
   suspectedRuns,
-} from 'bisim/store';
-import type { GuardedRun, StoreHost } from 'bisim/store';
+} from 'bisim/internal/guard';
+import type { GuardedRun } from 'bisim/internal/guard';
+import type { StoreHost } from 'bisim/store';
 import { loadSdk, maxAttemptsOf, noConnection, redirected, type Client } from './sdkClients.ts';
 import type { Session } from './session.ts';
 

@@ -3,7 +3,8 @@
  *
  * @module bisim/dynamodb
  */
-import { hostOf, storeError, type StoreHost } from 'bisim/store';
+import { storeError } from 'bisim/internal/guard';
+import { hostOf, type StoreHost } from 'bisim/store';
 import type { Reply, ScratchApi } from '../../api/scratch/scratchApi.ts';
 import { importBundle } from '../bundle.ts';
 import { behaviours, omittedBehaviours, type Settings } from './behaviours.ts';

@@ -5,7 +5,8 @@
 import { createRequire } from 'node:module';
 import { isAsyncFunction } from 'node:util/types';
 import type * as Sdk from '@aws-sdk/client-dynamodb';
-import { storeError, type StoreCall } from 'bisim/store';
+import { storeError } from 'bisim/internal/guard';
+import type { StoreCall } from 'bisim/store';
 import type { Json } from '../../api/errors.ts';
 import { addOfflineSteps, retryStep, stepsOf, url } from './middleware.ts';
 import type { Middleware, Stack } from './middleware.ts';

@@ -1,5 +1,5 @@
 /** The tables of one instance of the code. Each request pauses before it runs and before its reply. */
-import { refuse, storeError } from 'bisim/store';
+import { refuse, storeError } from 'bisim/internal/guard';
 import type { AttachedStore, StoreCall, StoreDump, StoreHost } from 'bisim/store';
 import type { Json } from '../../api/errors.ts';
 import type { Contents } from '../../api/scratch/contents.ts';

@@ -10,6 +10,9 @@ export const reportsPage = '/reports';
 /** The `X-Amz-Target` with which clients send their reports to an endpoint. */
 export const reportTarget = 'Triad_1.ReportAvailability';
 
+/** The interval between a client's reports. */
+export const clientReportMs = 10_000;
+
 export const tableNamePattern = /^[\w.-]{3,255}$/;
 /** The limit for one report, which keeps it below a megabyte even with the longest table names. */
 export const rowsMax = 2_000;

@@ -5,7 +5,7 @@
  * @module bisim/availability
  */
 import { realClock } from '../../platform/clock.ts';
-import { reportTarget } from './report.ts';
+import { clientReportMs, reportTarget } from './report.ts';
 import type { Report } from './report.ts';
 import { Reporter } from './reporter.ts';
 import type { ReporterOptions } from './reporter.ts';
@@ -56,8 +56,6 @@ interface ClientInternals {
   };
 }
 
-/** The interval between reports, in milliseconds. */
-export const clientReportMs = 10_000;
 const sendTimeoutMs = 5_000;
 const countMiddlewareName = 'triadAvailability';
 const attemptMiddlewareName = 'triadAvailabilityAttempts';

@@ -3,7 +3,7 @@
  *
  * @module bisim/client
  */
-export { Client, connect, OutcomeUnknown, Unavailable, WrongRegion } from './client.ts';
-export type { CallOptions, ClientOptions, NodeAddress } from './client.ts';
+export { connect, OutcomeUnknown, Unavailable, WrongRegion } from './client.ts';
+export type { CallOptions, Client, ClientOptions, NodeAddress } from './client.ts';
 export { find } from './find.ts';
 export type { Value } from './values.ts';

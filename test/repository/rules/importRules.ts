@@ -146,10 +146,7 @@ export function packagesAreDeclared(files: FileSet): Violation[] {
 
 function isDeclared(target: string, declared: readonly string[], directory: string): boolean {
   if (target.startsWith('node:')) return true;
-  if (
-    directory === 'main' &&
-    /^bisim(\/recorder|\/history|\/store|\/internal\/help)?$/.test(target)
-  )
+  if (directory === 'main' && /^bisim(\/recorder|\/history|\/store|\/internal\/\w+)?$/.test(target))
     return true;
   if (directory === 'recorded' && /^bisim(\/recorder)?$/.test(target)) return true;
   return declared.some((name) => target === name || target.startsWith(`${name}/`));

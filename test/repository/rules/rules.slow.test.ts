@@ -11,6 +11,7 @@ import { linksResolve } from './links.ts';
 import * as specNaming from './specNaming.ts';
 import { directoriesFollowLayers, engineIsImportedThroughEntries } from './directoryLayers.ts';
 import * as importRules from './importRules.ts';
+import { entriesExportPublicNames } from './publicNames.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './runtimeImports.ts';
 import * as specs from './specs.ts';
 import * as style from './style.ts';
@@ -32,9 +33,11 @@ const mutant = {
 const cleanFiles: Record<string, string> = {
   'package.json': JSON.stringify({
     bin: { triad: 'dist/src/main.js' },
+    exports: { '.': { types: './dist/conformance/index.d.ts' } },
     dependencies: { zod: '4.6.7' },
     devDependencies: { pino: '10.4.0' },
   }),
+  'docs/bisim/reference/commands.md': '| `bisim` | A config | `defineConfig` |\n',
   'bisim.config.ts':
     "import { defineConfig } from './conformance/config.ts';\nexport default defineConfig({});\n",
   'docs/lock.md':
@@ -78,6 +81,17 @@ const withBlock = (info: string, body: string): FileSet =>
 const withMutant = (change: Partial<typeof mutant>): FileSet =>
   repository({ 'specs/lock/mutants.json': JSON.stringify([{ ...mutant, ...change }]) });
 
+/** A repository whose entry also has this line. Of its two types, only `Tier` is in a signature. */
+const withExport = (line: string): FileSet =>
+  repository({
+    'conformance/config.ts': `export class Tier {}
+export interface Cache {}
+interface Config { tier: Tier }
+export function defineConfig(config: Config) { const cache: Cache = {}; }
+export function loadConfig() {}`,
+    'conformance/index.ts': `export { defineConfig } from './config.ts';\n${line} from './config.ts';\n`,
+  });
+
 const lockSpecNames: specNaming.SpecNames = {
   module: 'Lock',
   actions: ['Acquire'],
@@ -114,6 +128,25 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
       'a helper of a binding, through a namespace': repository({
         'test/triad/bindings/lock/environment.ts':
           "import * as lock from '../../../../src/protocol/lock.ts';\nconst { init } = lock;\n",
+      }),
+    },
+  ],
+  [
+    'entriesExportPublicNames',
+    entriesExportPublicNames,
+    {
+      'a function that nothing shows': withExport('export { loadConfig }'),
+      'a type that only a body uses': withExport('export type { Cache }'),
+      'the constructor of a type in a signature': withExport('export { Tier }'),
+      'a listed name that is not exported': repository({
+        'docs/bisim/reference/commands.md': '| `bisim` | A config | `defineConfig`, `verify` |\n',
+      }),
+      'an example that imports from the wrong entry': withBlock(
+        'ts',
+        "import { defineConfig } from 'bisim/history';",
+      ),
+      'a generated file with an import that is not exported': repository({
+        'conformance/ui/savedTest.ts': 'const text = `import { type Path } from "bisim";`;\n',
       }),
     },
   ],
@@ -475,4 +508,8 @@ describe('the tidy rules', () => {
       { spec: 'specs/lock/Lock.tla', stems: ['src/protocol/lock'] },
     ]);
   });
+});
+
+it('takes a type for public if a signature reaches it through another type', () => {
+  expect(entriesExportPublicNames(withExport('export type { Tier }'))).toEqual([]);
 });

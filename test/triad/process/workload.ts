@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { checkLinearizable, historyLines, kv } from '../../../conformance/history.ts';
+import { checkLinearizable, kv } from '../../../conformance/history.ts';
 import type { HistoryResult, Operation } from '../../../conformance/history.ts';
 import { OutcomeUnknown, Unavailable } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
@@ -110,7 +110,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       if (result.verdict !== 'ok') {
         const path = join(import.meta.dirname, `../../../reports/history-${prefix}.jsonl`);
         mkdirSync(dirname(path), { recursive: true });
-        writeFileSync(path, [...historyLines(history)].join(''));
+        writeFileSync(path, history.map((each) => `${JSON.stringify(each)}\n`).join(''));
       }
       return result;
     },

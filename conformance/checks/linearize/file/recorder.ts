@@ -15,7 +15,7 @@ import { closeSync, fstatSync, ftruncateSync, openSync, writeFileSync } from 'no
 import { isPlainObject } from '../../../base/collections/isObject.ts';
 import { markStopped, readTail } from '../../../base/io/recorderFile.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
-import type { Operation, ProcessName, Status } from '../../../project/binding/operation.ts';
+import type { ProcessName, Status } from '../../../project/binding/operation.ts';
 
 /** Options for {@link createHistoryRecorder}. */
 export interface RecorderOptions {
@@ -178,9 +178,4 @@ function checkSerializable(value: unknown, description: string): void {
   throw new HistoryError(
     `${description} contains ${kind}, which JSON cannot represent: record strings or plain data`,
   );
-}
-
-/** Serializes completed operations as JSON Lines, one operation per line. */
-export function* historyLines(operations: Iterable<Operation>): Iterable<string> {
-  for (const operation of operations) yield `${JSON.stringify(operation)}\n`;
 }

@@ -115,7 +115,6 @@ const libraryText = (): string => `
   export { nodeDecoder } from ${quotedFile('project/binding/nodeDecoder')};
   export { defineRecordedSpec } from ${quotedFile('project/binding/recordedSpec')};
   export { isModelValue, memo, modelValue } from ${quotedFile('tla/value/value')};
-  export { ValueTable } from ${quotedFile('tla/value/table')};
   export { z } from 'zod';`;
 
 function browserModules(binding: string, nodeImports: Set<string>): Rolldown.Plugin {

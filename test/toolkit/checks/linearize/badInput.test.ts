@@ -3,12 +3,8 @@
 // and `token` is the idempotency token that identifies the attempts of one operation.
 
 import { describe, expect, it } from 'vitest';
-import {
-  checkLinearizable,
-  kv,
-  operationAt,
-  readHistory,
-} from '../../../../conformance/history.ts';
+import { checkLinearizable, kv, readHistory } from '../../../../conformance/history.ts';
+import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
 import type { Columns, ReadOptions } from '../../../../conformance/history.ts';
 
 /** Reads a history whose bytes arrive in chunks of `chunkBytes`. */

@@ -7,22 +7,22 @@ import { createJiti } from 'jiti';
 import { afterAll, describe, expect, it } from 'vitest';
 import { compileModel } from '../../../../conformance/checks/linearize/models/compileModel.ts';
 import {
-  checkHistory,
   checkLinearizable,
   checkSequential,
-  consistencyNamed,
   counter,
   kv,
-  kvModel,
   linearizeFiles,
   modelNamed,
-  modelNames,
   queue,
-  toColumns,
   type LinearizeOptions,
   type Model,
   type Operation,
 } from '../../../../conformance/history.ts';
+import { checkHistory } from '../../../../conformance/checks/linearize/checkHistory.ts';
+import { consistencyNamed } from '../../../../conformance/checks/linearize/consistency.ts';
+import { kvModel } from '../../../../conformance/checks/linearize/models/kv.ts';
+import { modelNames } from '../../../../conformance/checks/linearize/models/models.ts';
+import { toColumns } from '../../../../conformance/checks/linearize/columns.ts';
 import { generate, randomFrom, type Random } from './generator.ts';
 import { isLinearizableUnder } from './oracle.ts';
 import { isLong } from '../../../tier.ts';

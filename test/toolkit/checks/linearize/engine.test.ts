@@ -4,12 +4,9 @@
  */
 import { describe, expect, it } from 'vitest';
 import { generate } from '../../../../bench/history/generate.ts';
-import {
-  checkLinearizable,
-  checkLinearizableAsync,
-  kv,
-  toColumns,
-} from '../../../../conformance/history.ts';
+import { checkLinearizable, kv } from '../../../../conformance/history.ts';
+import { checkLinearizableAsync } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { toColumns } from '../../../../conformance/checks/linearize/columns.ts';
 import type { Operation, Switches } from '../../../../conformance/history.ts';
 import { checkLinearizableYielding } from '../../../../conformance/checks/linearize/linearizability.ts';
 

@@ -8,9 +8,9 @@ import {
   HistoryError,
   kv,
   linearizeFiles,
-  operationAt,
   readHistoryFile,
 } from '../../../../conformance/history.ts';
+import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
 import type { FileResult, LinearizeOptions, Model } from '../../../../conformance/history.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-events-'));

@@ -8,14 +8,12 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
   createHistoryRecorder,
-  exitCodeOf,
-  historyLines,
   kv,
   linearizeFiles,
-  linearizeText,
-  operationAt,
   readHistory,
 } from '../../../../conformance/history.ts';
+import { resultText } from './resultText.ts';
+import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
 import type { Columns, Operation, ReadOptions } from '../../../../conformance/history.ts';
 import { generate, randomFrom } from './generator.ts';
 
@@ -44,7 +42,7 @@ describe('reading a history file', () => {
     const kinds = ['get', 'put', 'cas', 'append', 'delete'];
     const history = generate({ ...shape, kinds }, randomFrom(3));
 
-    const columns = await read([...historyLines(history)].join(''), {}, 13);
+    const columns = await read(jsonLines(...history), {}, 13);
 
     const decoded = history.map((_, row): Operation => operationAt(columns, row));
     expect(decoded).toEqual(history);
@@ -164,11 +162,10 @@ describe('linearizeFiles', () => {
     const result = await linearizeFiles([good, bad], { model: 'kv' });
 
     expect(result.verdict).toBe('violation');
-    expect(exitCodeOf(result.verdict)).toBe(1);
     expect(result.operations).toBe(4);
     expect(result.operationsInvolved).toHaveLength(2);
     expect(result.files.map(({ verdict }) => verdict)).toEqual(['ok', 'violation']);
-    expect(linearizeText(result.files[1] as (typeof result.files)[0])).toContain('is stale');
+    expect(resultText(result.files[1] as (typeof result.files)[0])).toContain('is stale');
   });
 
   it('rejects missing files, empty histories and unknown models', async () => {

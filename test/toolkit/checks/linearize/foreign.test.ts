@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearizeFiles, operationAt, readHistory } from '../../../../conformance/history.ts';
+import { linearizeFiles, readHistory } from '../../../../conformance/history.ts';
+import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
 import type { FileResult, Operation } from '../../../../conformance/history.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-foreign-'));

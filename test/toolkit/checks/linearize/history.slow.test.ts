@@ -3,14 +3,9 @@
 // `eventual` read is an eventually consistent one.
 
 import { describe, expect, it } from 'vitest';
-import {
-  HistoryError,
-  allOn,
-  checkLinearizable,
-  checkLinearizableAsync,
-  historyOf,
-  kv,
-} from '../../../../conformance/history.ts';
+import { HistoryError, checkLinearizable, historyOf, kv } from '../../../../conformance/history.ts';
+import { allOn } from '../../../../conformance/checks/linearize/search/switches.ts';
+import { checkLinearizableAsync } from '../../../../conformance/checks/linearize/linearizability.ts';
 import type { HistoryEvent, Operation, Switches } from '../../../../conformance/history.ts';
 import { fuzz } from './fuzz.ts';
 import type { FuzzResult } from './fuzz.ts';

@@ -2,11 +2,11 @@
 // histories, and tests some edge cases. A `Part` is one read or write, as [kind, key, value].
 
 import { describe, expect, it } from 'vitest';
+import { checkTransactions } from '../../../../conformance/history.ts';
 import {
-  checkTransactions,
   consistencyNamed,
   consistencyNames,
-} from '../../../../conformance/history.ts';
+} from '../../../../conformance/checks/linearize/consistency.ts';
 import type { IsolationLevel, Operation, Status } from '../../../../conformance/history.ts';
 import { adyaAllows } from './adyaOracle.ts';
 import { isolationHolds } from './isolationOracle.ts';

@@ -8,7 +8,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { operationsOf } from '../../../../conformance/checks/linearize/columns.ts';
 import { readingGaps } from '../../../../conformance/checks/linearize/evidence.ts';
 import { HistoryFileError } from '../../../../conformance/checks/linearize/file/lineReader.ts';
-import { linearizeFiles, linearizeText, readHistory } from '../../../../conformance/history.ts';
+import { linearizeFiles, readHistory } from '../../../../conformance/history.ts';
+import { resultText } from './resultText.ts';
 import type { FileResult, LinearizeOptions } from '../../../../conformance/history.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-lossless-'));
@@ -227,7 +228,7 @@ it.each(['linearizable', 'sequential', 'causal'])(
       invoke: at(4),
       return: at(5),
     });
-    expect(linearizeText(result)).toContain(`[${at(4)},${at(5)}] at h:4`);
+    expect(resultText(result)).toContain(`[${at(4)},${at(5)}] at h:4`);
     expect(result.timeline).toContain(`${at(4)} to ${at(5)} at h:4`);
     expect(result.gaps).toEqual([]);
   },

@@ -3,17 +3,17 @@
 
 import { describe, expect, it } from 'vitest';
 import {
-  bankModel,
   checkLinearizable,
   counter,
   modelNamed,
-  modelNames,
   numbers,
   queue,
   stack,
   register,
   set,
 } from '../../../../conformance/history.ts';
+import { bankModel } from '../../../../conformance/checks/linearize/models/bankModel.ts';
+import { modelNames } from '../../../../conformance/checks/linearize/models/models.ts';
 import type { Model, Operation } from '../../../../conformance/history.ts';
 import { registerMachine } from '../../../../conformance/checks/linearize/models/kvMachine.ts';
 import { randomFrom } from './generator.ts';

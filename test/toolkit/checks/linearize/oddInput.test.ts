@@ -10,7 +10,7 @@ import {
   linearizeFile,
   type LinearizeOptions,
 } from '../../../../conformance/checks/linearize/linearizeFiles.ts';
-import { linearizeText } from '../../../../conformance/report/text/historyText.ts';
+import { resultText } from './resultText.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-odd-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -24,7 +24,7 @@ async function reportFor(
     path,
     lines.map((each) => `${typeof each === 'string' ? each : JSON.stringify(each)}\n`).join(''),
   );
-  return linearizeText(await linearizeFile(path, { name: 'h', ...options }));
+  return resultText(await linearizeFile(path, { name: 'h', ...options }));
 }
 
 const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 1, return: 2, status: 'ok' };
@@ -49,16 +49,6 @@ it.each([
 
 const controlText = 'a\n::b\u001b\u009b\u2028';
 const escaped = String.raw`a\n::b\u001b\u009b\u2028`;
-
-it.each([
-  { op: 'get', value: null, result: { [controlText]: controlText } },
-  { op: 'get', value: null, result: 1, eventual: true },
-  { op: 'txn', value: [['r', 'x', null]], result: [1] },
-])('escapes control characters in a report on $op', async (operation) => {
-  const text = await reportFor([{ ...put, ...operation, process: controlText }]);
-  expect(text).toContain(`by ${escaped}`);
-  expect(text).not.toMatch(/^::|[\u009b\u2028]/m);
-});
 
 it('escapes control characters in errors', async () => {
   await expect(reportFor([{ type: 'return', process: controlText, status: 'ok' }])).rejects.toThrow(

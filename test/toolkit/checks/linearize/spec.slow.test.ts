@@ -23,7 +23,7 @@ import {
 } from '../../../../conformance/history.ts';
 import { toColumnsYielding } from '../../../../conformance/checks/linearize/columns.ts';
 import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
-import { linearizeText } from '../../../../conformance/report/text/historyText.ts';
+import { resultText } from './resultText.ts';
 import { corrupt, generate, randomFrom } from './generator.ts';
 import { isLong } from '../../../tier.ts';
 
@@ -55,7 +55,7 @@ async function reportFor(
   flags: SpecFlags = {},
 ): Promise<string> {
   const job = { file: writeHistory(lines), cwd, consistency: 'linearizable', recover: false };
-  return linearizeText((await checkJob({ ...job, specFlags: { spec, ...flags } }, signal))[0]!);
+  return resultText((await checkJob({ ...job, specFlags: { spec, ...flags } }, signal))[0]!);
 }
 
 type Level = 'linearizable' | 'sequential';

@@ -9,13 +9,20 @@ import { edgeTours } from '../../../../conformance/tla/graph/tour.ts';
 import type { Trace } from '../../../../conformance/tla/graph/traces/simulation.ts';
 import { historyOf } from '../../../../conformance/project/binding/operation.ts';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
-import { BehaviourRunner, runBehaviour } from '../../../../conformance/ui/library/replayGraph.ts';
-import { traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
+import {
+  BehaviourRunner,
+  traceOf,
+  type BehaviourOptions,
+} from '../../../../conformance/checks/replay/pure/behaviours.ts';
+import { failureText } from '../../../../conformance/report/replay/failureText.ts';
 import { parameterNames, voting, votingGraph, withAcceptor, type VotingState } from './voting.ts';
 
 const graph = votingGraph();
 const options = { constants: {}, parameterNames };
 const tours = [...edgeTours(graph, { maxLength: 12, seed: 1 })].map((path) => traceOf(graph, path));
+
+const runBehaviour = (trace: Trace, binding: Binding<VotingState>, settings: BehaviourOptions) =>
+  new BehaviourRunner(trace, binding, settings).run(trace);
 
 /** Replays all tours on the voting binding with the given changes, and returns the violations. */
 function failingTours(
@@ -118,7 +125,7 @@ describe('a behaviour on buggy code', () => {
     expect(failure).toMatchObject({ kind: 'missing', action: 'Forget', step: steps! + 1 });
     expect(failure?.path?.length).toBe(steps);
     expect(failure?.differences).toMatchObject([{ variable: 'votes' }]);
-    expect(failure?.text).toContain("reaches a state that the code's does not");
+    expect(failureText(failure!)).toContain("reaches a state that the code's does not");
   });
 
   it('fails if the code cannot take the step', () => {

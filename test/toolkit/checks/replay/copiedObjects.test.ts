@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';
-import { BehaviourRunner, replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
+import { replayGraph } from '../../../../conformance/ui/library/replayGraph.ts';
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
 import { loadRecordedSpec } from '../../../../conformance/project/binding/loadBinding.ts';
 import {
@@ -14,7 +14,7 @@ import {
 } from '../../../../conformance/project/binding/network.ts';
 import { defineView } from '../../../../conformance/project/binding/view.ts';
 import { shortestPath } from '../../../../conformance/tla/graph/tour.ts';
-import { traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
+import { BehaviourRunner, traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
 import { readItf, writeItf } from '../../../../conformance/tla/graph/traces/itf.ts';
 import { GraphSystem } from '../../../../conformance/tla/transitions/graphSystem.ts';
 import { traceSteps } from '../../../../conformance/ui/vitest/traceSteps.ts';

@@ -9,7 +9,8 @@ import { outcome } from '../../../../conformance/project/binding/outcome.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import { edgeTours } from '../../../../conformance/tla/graph/tour.ts';
 import type { ReplayFailure } from '../../../../conformance/results/replay/failure.ts';
-import { replayRunning, walkRunning } from '../../../../conformance/ui/library/replayGraph.ts';
+import { replayPaths } from '../../../../bench/replayPaths.ts';
+import { walkRunning } from '../../../../conformance/ui/library/replayGraph.ts';
 import { createCaseRunner } from '../../../../conformance/checks/replay/failingCase.ts';
 
 const baseOptions = {
@@ -54,7 +55,7 @@ const failureByMode: Record<
 > = {
   tours: async (resultIfLocked) => {
     const paths = edgeTours(graph, { maxLength: 10 });
-    return (await replayRunning(graph, lockBinding(resultIfLocked), { ...baseOptions, paths }))
+    return (await replayPaths(graph, lockBinding(resultIfLocked), { ...baseOptions, paths }))
       .failed[0]?.failure;
   },
   walks: async (resultIfLocked) =>

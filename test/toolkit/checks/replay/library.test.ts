@@ -1,7 +1,7 @@
-/** The library's replays pass without a step only if the caller has asked for none. */
+/** The library's replay passes without a step only if the caller has asked for none. */
 import { expect, it } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
-import { replayGraph, replayRunning } from '../../../../conformance/index.ts';
+import { replayGraph } from '../../../../conformance/index.ts';
 
 const graph = graphOf({
   initial: [{ on: false }],
@@ -14,11 +14,8 @@ const common = { name: 'switch', spec: 'Switch.tla' };
 it.each([
   [false, 'ok'],
   [true, 'violation'],
-])('compares the state %s of a model that stands still: %s', async (on, verdict) => {
+])('compares the state %s of a model that stands still: %s', (on, verdict) => {
   const state = () => ({ on });
   const pure = { ...common, init: state, view: state, actions: { Off: () => undefined } };
   expect(replayGraph(graph, pure, { ...options, mayStandStill: true }).verdict).toBe(verdict);
-  const running = { ...common, start: state, observe: state, actions: { Off: () => false } };
-  const paths = [{ start: 0, edges: new Int32Array(0) }];
-  expect((await replayRunning(graph, running, { ...options, paths })).verdict).toBe(verdict);
 });

@@ -13,10 +13,12 @@ import { coverTours } from '../../../../conformance/tla/graph/coverTours.ts';
 import { toFullGraphPath, withoutLabels } from '../../../../conformance/tla/graph/subgraph.ts';
 import { edgeTours, shortestPath } from '../../../../conformance/tla/graph/tour.ts';
 import { traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
-import { replayRunning, walkRunning } from '../../../../conformance/ui/library/replayGraph.ts';
+import { replayPaths } from '../../../../bench/replayPaths.ts';
+import { walkRunning } from '../../../../conformance/ui/library/replayGraph.ts';
 import { driverFor, type CodeBinding } from '../../../../conformance/checks/replay/driver.ts';
 import { type RunnerOptions, runPaths } from '../../../../conformance/checks/replay/runner.ts';
 import type { Trace } from '../../../../conformance/tla/graph/traces/simulation.ts';
+import { failureText } from '../../../../conformance/report/replay/failureText.ts';
 import { parameterNames, type Proposal, votingGraph } from './voting.ts';
 import { runningVoting, VotingServer, type VotingBinding } from './runningVoting.ts';
 
@@ -25,7 +27,7 @@ const baseOptions = { constants: {}, parameterNames };
 const tours = () => edgeTours(graph, { maxLength: 30 });
 
 function replay(binding: VotingBinding, overrides: Partial<RunnerOptions> = {}) {
-  return replayRunning(graph, binding, { ...baseOptions, paths: tours(), ...overrides });
+  return replayPaths(graph, binding, { ...baseOptions, paths: tours(), ...overrides });
 }
 
 async function firstFailure(binding: VotingBinding, overrides: Partial<RunnerOptions> = {}) {
@@ -48,7 +50,7 @@ describe('a correct running subject', () => {
         return servers.at(-1)!;
       }),
     );
-    expect(result.failed.map(({ failure }) => failure.text)).toEqual([]);
+    expect(result.failed.map(({ failure }) => failureText(failure))).toEqual([]);
     expect(result).toMatchObject({ verdict: 'ok', diverged: 0 });
     expect(result.coverage.replayed).toBe(graph.edgeCount);
     expect(result.steps).toBeGreaterThanOrEqual(graph.edgeCount);
@@ -112,7 +114,7 @@ describe('a correct running subject', () => {
     const paths = [...edgeTours(subgraph.graph, { maxLength: 30 })].map((path) =>
       toFullGraphPath(subgraph, path),
     );
-    const result = await replayRunning(graph, binding, { ...baseOptions, paths });
+    const result = await replayPaths(graph, binding, { ...baseOptions, paths });
     expect(result.verdict).toBe('ok');
     const forget = result.perAction.find(({ action }) => action === 'Forget')!;
     expect(forget).toMatchObject({ ignored: true, replayed: 0 });
@@ -128,7 +130,7 @@ describe('a buggy running subject', () => {
     const failure = await firstFailure(runningVoting(withBug({ forget })), { offers: false });
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Forget' });
     expect(failure.differences).toMatchObject([{ variable: 'votes' }]);
-    expect(failure.text).toContain('the model allows there');
+    expect(failureText(failure)).toContain('the model allows there');
   });
 
   it('fails if it swaps its arguments', async () => {
@@ -147,7 +149,7 @@ describe('a buggy running subject', () => {
     const propose = (): Promise<boolean> => Promise.resolve(false);
     const failure = await firstFailure(runningVoting(withBug({ propose })));
     expect(failure).toMatchObject({ kind: 'missing', action: 'Propose', refused: ['Propose(1)'] });
-    expect(failure.text).toContain('the code refused there: Propose(1)');
+    expect(failureText(failure)).toContain('the code refused there: Propose(1)');
   });
 
   it('fails if a guard is missing, although no path of the model tests it', async () => {
@@ -195,7 +197,7 @@ describe('a buggy running subject', () => {
     expect(toursResult.verdict).toBe('violation');
     expect(
       (
-        await replayRunning(
+        await replayPaths(
           graph,
           runningVoting(() => new ForgetsOnlyTwice()),
           { ...baseOptions, paths: [shortest], offers: false },
@@ -265,7 +267,7 @@ describe('a buggy running subject', () => {
   });
 
   it('fails if there are no paths, and is undecided if the run was aborted', async () => {
-    const noPaths = await replayRunning(graph, runningVoting(), { ...baseOptions, paths: [] });
+    const noPaths = await replayPaths(graph, runningVoting(), { ...baseOptions, paths: [] });
     expect(noPaths.failed[0]!.failure).toMatchObject({ kind: 'empty' });
     const controller = new AbortController();
     const binding = runningVoting(undefined, {
@@ -306,7 +308,7 @@ describe('hidden variables', () => {
 
   it('leave several model states possible, and correct code is accepted', async () => {
     const result = await replay(runningVoting(undefined, bindingWithHiddenPromise));
-    expect(result.failed.map(({ failure }) => failure.text)).toEqual([]);
+    expect(result.failed.map(({ failure }) => failureText(failure))).toEqual([]);
     expect(result.verdict).toBe('ok');
     expect(result.coverage.replayed).toBeGreaterThan(graph.edgeCount / 2);
   });

@@ -4,18 +4,14 @@
  */
 import { spawn } from 'node:child_process';
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  edgeTours,
-  replayGraph,
-  replayRunning,
-  walkRunning,
-} from '../../../../conformance/index.ts';
+import { replayGraph, walkRunning } from '../../../../conformance/index.ts';
 import { blockForever } from '../../blockForever.ts';
 import { waitForExit, assertBuildIsFresh } from '../../toyProject.ts';
 import { runningVoting } from './runningVoting.ts';
 import { parameterNames, voting, votingGraph } from './voting.ts';
 
 const libraryUrl = new URL('../../../../dist/conformance/index.js', import.meta.url);
+const tableUrl = new URL('tla/value/table.js', libraryUrl);
 
 /**
  * Returns a script that evaluates `call` on a toy switch three times, and prints each result. In
@@ -25,7 +21,8 @@ const switchScript = (
   call: string,
   off: string,
 ): string => `import * as bisim from '${libraryUrl.href}';
-  const values = new bisim.ValueTable();
+  import { ValueTable } from '${tableUrl.href}';
+  const values = new ValueTable();
   const labels = ['On', 'Off'].map((action) => ({ action, args: [] }));
   const ints = (...all) => Int32Array.from(all);
   const graph = {
@@ -33,7 +30,6 @@ const switchScript = (
     states: ints(values.intern(false), values.intern(true)), initial: ints(0),
     edgeOffset: ints(0, 1, 2), edgeTarget: ints(1, 0), edgeLabel: ints(0, 1),
   };
-  const paths = [{ start: 0, edges: ints(0, 1) }];
   const block = () => { ${blockForever} };
   const correct = [() => {}, 60_000];
   for (const [off, timeoutMs] of [correct, [${off}, 1_000], correct]) {
@@ -52,13 +48,9 @@ const switchScript = (
       },
     };
     const parameterNames = { On: [], Off: [] };
-    const options = { constants: {}, parameterNames, paths, seed: 1, steps: 20, timeoutMs };
-    try {
-      const { verdict, reason = '' } = await bisim.${call};
-      console.log(verdict, reason);
-    } catch ({ name, message }) {
-      console.log(name, message);
-    }
+    const options = { constants: {}, parameterNames, seed: 1, steps: 20, timeoutMs };
+    const { verdict, reason = '' } = await bisim.${call};
+    console.log(verdict, reason);
   }`;
 
 describe('code that blocks the calling thread', () => {
@@ -67,26 +59,21 @@ describe('code that blocks the calling thread', () => {
   const afterAwait =
     'async () => { await new Promise((resolve) => setTimeout(resolve)); block(); }';
   it.concurrent.each([
-    ['replayGraph(graph, pure, options)', 'block', 'unknown'],
-    ['runBehaviour(bisim.traceOf(graph, paths[0]), pure, options)', 'block', 'TimeLimitError'],
-    ['replayRunning(graph, running, options)', 'block', 'unknown'],
-    ['replayRunning(graph, { ...running, deterministic: true }, options)', 'block', 'unknown'],
-    [
-      'walkRunning(graph, running, options)',
-      '() => new Promise(() => setTimeout(block))',
-      'unknown',
-    ],
-    ['walkRunning(graph, running, options)', afterAwait, 'unknown'],
+    ['replayGraph(graph, pure, options)', 'block'],
+    ['walkRunning(graph, running, options)', 'block'],
+    ['walkRunning(graph, { ...running, deterministic: true }, options)', 'block'],
+    ['walkRunning(graph, running, options)', '() => new Promise(() => setTimeout(block))'],
+    ['walkRunning(graph, running, options)', afterAwait],
   ])(
     'is stopped by %s, which names the blocked action, and the next call works',
     { tags: 'full' },
-    async (call, off, result) => {
+    async (call, off) => {
       const args = ['--input-type=module', '--eval', switchScript(call, off)];
       const child = spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' });
       const { stdout, stderr, exitCode } = await waitForExit(child);
       expect([exitCode, stdout], stderr).toEqual([
         0,
-        `ok \n${result} the time limit of 1 s was exceeded, and the code was still blocking its thread when the run was stopped (last started: Off)\nok \n`,
+        `ok \nunknown the time limit of 1 s was exceeded, and the code was still blocking its thread when the run was stopped (last started: Off)\nok \n`,
       ]);
     },
   );
@@ -98,9 +85,10 @@ describe('a script whose binding loops in the callback of a timer', () => {
   const runScript = (loop: string, prelude = ''): ReturnType<typeof waitForExit> => {
     // Without top-level await, because Node reports an unfinished one by itself.
     const source = `import * as bisim from '${libraryUrl.href}';
+      import { ValueTable } from '${tableUrl.href}';
       import { AsyncResource } from 'node:async_hooks';
       ${prelude}
-      const values = new bisim.ValueTable();
+      const values = new ValueTable();
       const ints = (...all) => Int32Array.from(all);
       const graph = {
         variables: ['x'], values, labels: [{ action: 'Inc', args: [] }],
@@ -113,12 +101,11 @@ describe('a script whose binding loops in the callback of a timer', () => {
         name: 'b', spec: 'S.tla', start: () => ({ x: 0 }), observe: (s) => s, stop() {},
         actions: { Inc: () => new Promise(() => ${loop}) },
       };
-      const paths = [{ start: 0, edges: ints(0) }];
-      const options = { constants: {}, parameterNames: { Inc: [] }, offers: false, timeoutMs: 200, paths };
+      const options = { constants: {}, parameterNames: { Inc: [] }, offers: false, timeoutMs: 200, seed: 1, steps: 1 };
       // A first run starts the watchdog's thread, which could use up the short limit.
       const correct = { ...binding, actions: { Inc: (s) => void (s.x = 1) } };
-      const warmUp = bisim.replayRunning(graph, correct, { ...options, timeoutMs: 60_000 });
-      warmUp.then(() => bisim.replayRunning(graph, binding, options)).then(async ({ reason }) => {
+      const warmUp = bisim.walkRunning(graph, correct, { ...options, timeoutMs: 60_000 });
+      warmUp.then(() => bisim.walkRunning(graph, binding, options)).then(async ({ reason }) => {
         console.log(reason);
         await new Promise((resolve) => setTimeout(resolve, 100));
         await new Promise((resolve) => setTimeout(resolve, 100));
@@ -189,11 +176,9 @@ describe('code that is merely slow', () => {
     expect(replayGraph(graph, { ...voting, view }, { ...options, pairs })).toMatchObject(timedOut);
   });
 
-  it('ends tours and walks without a verdict', async () => {
+  it('ends walks without a verdict', async () => {
     const { observe } = runningVoting();
     const binding = runningVoting(undefined, { observe: (server) => after10Ms(observe(server)) });
-    const paths = edgeTours(graph, { maxLength: 30 });
-    expect(await replayRunning(graph, binding, { ...options, paths })).toMatchObject(timedOut);
     expect(await walkRunning(graph, binding, options)).toMatchObject(timedOut);
   });
 });
