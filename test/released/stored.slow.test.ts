@@ -1,6 +1,6 @@
 /**
  * A release's folder has a sample of each stored format that it added, as that release wrote it.
- * The transcripts of the topic `stored` also run commands on those of `3d5b59af/` and `56a2622f/`.
+ * `savedFailures.slow.test.ts` and the transcripts of the topic `stored` run commands on further samples.
  */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +9,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { readProofs } from '../../conformance/checks/prove/storedHints.ts';
 import { readSchedule } from '../../conformance/checks/replay/schedules/savedSchedule.ts';
 import { readGuardRecord, type Guard } from '../../conformance/suites/verify/guardRecord.ts';
+import { readResultFile } from '../../conformance/ui/explore/results/readResultFile.ts';
 import { realDisk } from '../../src/platform/disk.ts';
 import { lower } from '../../src/recorded/membershipTrace/lower.ts';
 import { readGroups } from '../../src/recorded/membershipTrace/rawSteps.ts';
@@ -70,6 +71,13 @@ it.each([
   expect(readSchedule(name, samples)).toEqual({ seed, decisions, timesRequests });
 });
 
+it('opens the report of a race as a scenario with its schedule', () => {
+  const project = join(import.meta.dirname, '../../conformance/templates/lease/typescript');
+  expect(readResultFile(join(samples, '../e0f6f556/replay.json'), project)).toMatchObject({
+    scenarios: [{ model: { binding: 'test/leaseBinding.ts' }, schedule: expect.anything() }],
+  });
+});
+
 // Only its `directory`, which was absolute, has been edited.
 it('reads a saved failure whose model came from flags', () => {
   const saved = jsonOf('../56a2622f/flags.scenario.json');
@@ -92,7 +100,9 @@ it('reads which recorded guards forbid a step', () => {
   });
 });
 
-it('reads every attempt of the hints of a proof', () => {
-  const name = 'GlobalAdmissionProof.hints.json';
-  expect(Object.fromEntries(readProofs(join(samples, name))!)).toEqual(jsonOf(name)['proofs']);
-});
+it.each(['GlobalAdmissionProof.hints.json', '../e0f6f556/Proof.hints.json'])(
+  'reads every attempt of %s',
+  (name) => {
+    expect(Object.fromEntries(readProofs(join(samples, name))!)).toEqual(jsonOf(name)['proofs']);
+  },
+);
