@@ -11,11 +11,3 @@ export function linkPackages(build: string, folder: string): void {
     symlinkSync(join(build, 'node_modules', name), link);
   }
 }
-
-/** The script of each command that users' programs call, relative to `node_modules`. */
-export const commandScripts: Readonly<Record<string, string>> = {
-  bisim: 'bisim/dist/conformance/cli.js',
-  vitest: 'vitest/vitest.mjs',
-  jest: 'jest/bin/jest.js',
-  mocha: 'mocha/bin/mocha.js',
-};
