@@ -63,8 +63,7 @@ const onlyRemoves = ({ set, add, remove, delete: deletions }: Update): boolean =
  * applied.
  *
  * The last argument says whether a leader has already applied the change. In that case the checks
- * for missing parents and for nesting depth are skipped, because a leader of an earlier release may
- * have accepted a change that fails them.
+ * for missing parents and for nesting depth are skipped, because the leader's decision is final.
  */
 export function evaluateChange(
   change: Change,
@@ -125,7 +124,6 @@ interface ChangeJson {
   readonly condition?: Condition;
   readonly values?: string;
   readonly isBlind?: true;
-  /** Leaders of earlier releases ignore this field. */
   readonly limit?: WriteLimit;
 }
 

@@ -132,7 +132,7 @@ export function bytesWithLocalEntries({ local }: Indexing, item: Attributes): nu
   let bytes = attributesBytes(item);
   for (const index of local) {
     const { held: projected } = index; // The wire format calls the projected attributes `held`.
-    if (projected !== undefined && hasEntry(index, item))
+    if (hasEntry(index, item))
       bytes += attributesBytes(
         projected === 'all' ? item : buildIndexEntry(index, projected, item),
       );

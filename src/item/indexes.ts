@@ -53,11 +53,8 @@ export interface IndexKeys {
 interface LocalIndex extends IndexKeys {
   /** The prefix of the storage keys of this item's entries. */
   readonly from: string;
-  /**
-   * The attributes that are projected into the index. Endpoints of earlier releases do not send
-   * this field.
-   */
-  readonly held?: readonly string[] | 'all';
+  /** The attributes that are projected into the index. */
+  readonly held: readonly string[] | 'all';
 }
 
 /** The definition of a global index: everything besides the item that determines its entries. */

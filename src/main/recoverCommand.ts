@@ -21,6 +21,7 @@ import type {
   RecoveryPlan,
   UnrecoverableGroup,
 } from '../services/control/recovery/forcedRecoveryPlan.ts';
+import { whyTooOld } from '../services/region/releases.ts';
 import { findGroupsToRecover } from '../services/control/recovery/pendingRecoveries.ts';
 import type { GroupsToRecover } from '../services/control/recovery/pendingRecoveries.ts';
 import { fetchNodeStatuses, withRuntimeGroups } from '../services/node/status/nodeStatus.ts';
@@ -135,6 +136,10 @@ async function recoverRegion(flags: RecoverFlags): Promise<void> {
   const statuses = await fetchNodeStatuses(config, keys);
   if (statuses.every((each) => each === undefined))
     throw new Error('no node of the region answers');
+  for (const status of statuses) {
+    const tooOld = status && whyTooOld(status.node, status.version);
+    if (tooOld !== undefined) throw new Error(tooOld);
+  }
   const region = withRuntimeGroups(config, statuses);
   const groupsToRecover = filterByGroup(findGroupsToRecover(config, statuses), flags.group);
   const { plans, waiting } = groupsToRecover;

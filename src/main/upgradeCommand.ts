@@ -9,23 +9,21 @@ import { survey } from '../services/deployment/survey.ts';
 import type { EndpointAddress } from '../services/deployment/endpointAddress.ts';
 import { upgradePlan } from '../services/deployment/upgradePlan.ts';
 import { upgradeExitCodes, upgradeText } from '../services/deployment/upgradeText.ts';
-import { newestFormat, program } from '../services/region/formats.ts';
+import { program } from '../services/region/formats.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
-import { parseText, runReportingErrors, wholeNumberBetween } from './command.ts';
+import { parseText, runReportingErrors } from './command.ts';
 import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
 import type { RegionFlags } from './locateRegion.ts';
 
 interface UpgradeFlags extends RegionFlags {
   readonly check: boolean;
-  /** For a rollback: the newest data format that the target version reads. */
-  readonly to?: number;
   /** The process that the operator wants to stop next. */
   readonly next?: string;
   readonly endpoint?: readonly EndpointAddress[];
 }
 
 async function checkUpgrade(flags: UpgradeFlags): Promise<void> {
-  const { to, next, json, endpoint: endpoints = [] } = flags;
+  const { next, json, endpoint: endpoints = [] } = flags;
   if (!flags.check)
     throw new BadConfig(
       '--check is required. This command restarts nothing; it reports what to restart next.',
@@ -37,7 +35,7 @@ async function checkUpgrade(flags: UpgradeFlags): Promise<void> {
   const names = surveyResult.processes.map(({ name }) => name);
   if (next !== undefined && !names.includes(next))
     throw new BadConfig(`${next} is not one of the region's processes: ${names.join(', ')}`);
-  const plan = upgradePlan(surveyResult, to === undefined ? program : { reads: to }, next);
+  const plan = upgradePlan(surveyResult, program, next);
   process.stdout.write(json ? `${JSON.stringify(plan)}\n` : upgradeText(plan));
   process.exitCode = upgradeExitCodes[plan.verdict];
 }
@@ -47,9 +45,9 @@ export const upgradeCommand = buildCommand<UpgradeFlags, [], CommandContext>({
     brief: 'Plan a safe rolling upgrade or rollback',
     fullDescription:
       'Run this with the version that you want to deploy. It shows the version and data ' +
-      'formats of each process, the oldest format you can roll back to, and the restart order. ' +
+      'formats of each process, whether you can roll back, and the restart order. ' +
       'For a stopped node it reads the data folder. It changes nothing. Exit codes: 0 proceed ' +
-      'or finished, 1 the target version is incompatible, 3 wait and check again.',
+      'or finished, 1 a process is too old or a format too new, 3 wait and check again.',
   },
   parameters: {
     flags: {
@@ -59,13 +57,6 @@ export const upgradeCommand = buildCommand<UpgradeFlags, [], CommandContext>({
         default: false,
       },
       ...regionFlags,
-      to: {
-        kind: 'parsed',
-        placeholder: 'FORMAT',
-        parse: wholeNumberBetween(0, newestFormat),
-        brief: 'Check a rollback to a version that reads data formats up to this number',
-        optional: true,
-      },
       next: {
         kind: 'parsed',
         placeholder: 'PROCESS',

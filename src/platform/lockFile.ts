@@ -64,7 +64,7 @@ async function acquire(lockPath: string): Promise<KernelLock | undefined> {
       await installLockFile(lockPath, ownText, link);
       continue;
     }
-    if (text !== ownText && (await hasLiveOwner(text, dirname(lockPath)))) return undefined;
+    if (text !== ownText && (await hasLiveOwner(text))) return undefined;
     const lock = await acquireKernelLock(lockPath, `${lockPath}.`);
     if (lock === 'taken') return undefined;
     if (lock === 'missing') continue;

@@ -1,58 +1,21 @@
 /**
  * Writes and checks the owner that a lock file records. The kernel lock is the primary mechanism,
  * but the kernel drops it if the holder closes any other descriptor of the file, for example by
- * copying the folder. Earlier versions also relied on the file's contents alone.
- *
- * Invariant: This version and earlier ones detect each other's running processes, even from other
- * containers.
+ * copying the folder.
  */
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { hasCode, acquireKernelLock } from './kernelLock.ts';
+import { readFile } from 'node:fs/promises';
+import { hasCode } from './kernelLock.ts';
 
-/**
- * Returns the lock file's contents for this process: `0 kernel:PID:START_TIME`. Earlier versions
- * read the first field as a process id, and the id 0 makes them consider the owner alive, from any
- * container. As a result, if this process is killed, an earlier version refuses the folder until
- * the file is removed.
- */
+/** Returns the lock file's contents for this process: `0 kernel:PID:START_TIME`. */
 export async function formatLockOwner(): Promise<string> {
   return `0 kernel:${process.pid}:${await startTimeOf(process.pid)}\n`;
 }
 
-/**
- * Returns whether a live process owns the lock file that contains `text` and is located in
- * `folder`.
- */
-export async function hasLiveOwner(text: string, folder: string): Promise<boolean> {
+/** Returns whether a live process owns the lock file that contains `text`. */
+export async function hasLiveOwner(text: string): Promise<boolean> {
   const [, pid, startTime] = /^0 kernel:(\d+):(\S+)\n$/.exec(text) ?? [];
-  if (pid === undefined) return isHeldByEarlierVersion(text, folder);
+  if (pid === undefined) return false;
   return startTime !== 'unknown' && (await startTimeOf(Number(pid))) === startTime;
-}
-
-async function isHeldByEarlierVersion(text: string, folder: string): Promise<boolean> {
-  const [, pid = '', startTime = ''] = /^([1-9]\d*) (\S+)\n$/.exec(text) ?? [];
-  if (startTime !== '') {
-    const currentStart = await startTimeOf(Number(pid));
-    if (currentStart !== '' && (currentStart === startTime || currentStart === 'unknown'))
-      return true;
-  }
-  // Earlier versions always held a kernel lock on their item stores, so try to take that lock.
-  // `folder` is either a node's folder, or a region's folder with a subfolder for each node.
-  const entries = await readdir(folder, { withFileTypes: true });
-  const nodes = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-  for (const node of ['.', ...nodes]) {
-    const storeLockPath = join(folder, node, 'items', 'LOCK');
-    const lock = await acquireKernelLock(storeLockPath, `${storeLockPath}.`).catch(
-      (error: unknown) => {
-        if (hasCode(error, 'ENOENT', 'ENOTDIR')) return 'missing' as const;
-        throw error;
-      },
-    );
-    if (lock === 'taken') return true;
-    if (lock !== 'missing') await lock.release();
-  }
-  return false;
 }
 
 /**

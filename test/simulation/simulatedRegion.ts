@@ -3,7 +3,6 @@
  * logs) and control plane, each as a process on its own simulated machine. Tests and faults kill,
  * pause and restart these processes.
  */
-import type { Wire } from '../../src/platform/wire.ts';
 import { statePages } from '../../src/services/node/status/nodePages.ts';
 import { fetchNodeStatuses, runtimeGroupsOf } from '../../src/services/node/status/nodeStatus.ts';
 import { RejoinMonitor } from '../../src/services/node/status/rejoinMonitor.ts';
@@ -288,6 +287,7 @@ export class SimulatedRegion {
     });
     return StorageNode.start({
       ...{ region, node: id, fresh, wire, clock, wallMs },
+      fetchHealth: () => Promise.reject(new Error('every handshake has a version')),
       disk: processDisk,
       itemsFolder: undefined,
       limits: this.times.limits,
@@ -483,15 +483,10 @@ export class SimulatedRegion {
   }
 
   /** Creates a client in a new process. `config` is the client's view of the region. */
-  clientOn(
-    host: string,
-    timeoutMs: number,
-    config = this.config,
-    wrapWire = (wire: Wire): Wire => wire,
-  ): SimulatedClient {
+  clientOn(host: string, timeoutMs: number, config = this.config): SimulatedClient {
     const proc = this.spawnProcess(host);
     const { nodes, groups, region } = config;
-    const wire = wrapWire(this.network.wireOf(proc));
+    const wire = this.network.wireOf(proc);
     const options = { region, timeoutMs, wire, clock: proc.clock };
     return { client: new Client(nodes, groups.length, options), proc, timeoutMs };
   }

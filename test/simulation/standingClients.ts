@@ -6,10 +6,7 @@
  * Invariant: While every group can serve, each client's next call to each configured group succeeds
  * within the default timeout.
  */
-import { ByteReader, ByteWriter } from '../../src/platform/bytes.ts';
-import type { Wire } from '../../src/platform/wire.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
-import { readResponse, writeResponse } from '../../src/services/requests/requestCodec.ts';
 import { isUnanswered } from '../../src/services/requests/requestErrors.ts';
 import type { Until } from './events.ts';
 import { spareNode, type SimulatedRegion } from './simulatedRegion.ts';
@@ -39,39 +36,9 @@ export async function writeSteadily(
   }
 }
 
-function busyInsteadOfRedirect(frame: Buffer): Buffer {
-  const writer = new ByteWriter();
-  for (const reader = new ByteReader(frame); reader.remaining > 0;) {
-    const response = readResponse(reader);
-    const busy = { id: response.id, status: 'busy', value: null, leader: '' } as const;
-    writeResponse(writer, response.status === 'notLeader' ? busy : response);
-  }
-  return writer.take();
-}
-
-/** While its item store hangs, a node of 0.5.0 answers every write with `busy`, even as a follower. */
-function withOldNodes(region: SimulatedRegion, wire: Wire): Wire {
-  return {
-    listen: (address, events) => wire.listen(address, events),
-    connect: (address, events) => {
-      const { state } = region.machine(address.host);
-      return wire.connect(address, {
-        ...events,
-        frame: (frame, link) =>
-          events.frame(state.areItemsHung ? busyInsteadOfRedirect(frame) : frame, link),
-      });
-    },
-  };
-}
-
 interface StandingClient extends SimulatedClient {
   readonly description: string;
   readonly call: 'read' | 'write' | 'read, then write';
-}
-
-interface ClientSettings {
-  readonly config?: RegionConfig;
-  readonly wrapWire?: (wire: Wire) => Wire;
 }
 
 /** A config like one from before the groups moved to new nodes, if the region has a node for that. */
@@ -92,9 +59,9 @@ export class StandingClients {
     const create = (
       description: string,
       call: StandingClient['call'],
-      { config = region.config, wrapWire }: ClientSettings = {},
+      config = region.config,
     ): StandingClient => ({
-      ...region.clientOn(standingHost, timeoutMs, config, wrapWire),
+      ...region.clientOn(standingHost, timeoutMs, config),
       description,
       call,
     });
@@ -103,13 +70,10 @@ export class StandingClients {
       this.writer,
       create('a client that was idle, and writes', 'write'),
       create('a client that was idle, and reads', 'read'),
-      create('a client that writes to nodes of 0.5.0', 'write', {
-        wrapWire: (wire) => withOldNodes(region, wire),
-      }),
       // It has yet to ask a node for its clock.
       create('a client that had only read, and writes', 'read, then write'),
       ...withoutMembers(region).map((config) =>
-        create('a client that was given no member of the group', 'write', { config }),
+        create('a client that was given no member of the group', 'write', config),
       ),
     ];
     this.#groups = region.config.groups.map(({ number }) => number);

@@ -63,8 +63,7 @@ async function sealAndArchive(context: Context, table: Table): Promise<readonly 
     await archiveStreams(context, table);
     return table.recovery === undefined ? [] : [await newSystemBackup(context, table)];
   } catch (error) {
-    // Another endpoint has finished the job, or an endpoint of an earlier release has dropped the
-    // groups. Either way, nothing is left to preserve.
+    // Another endpoint has finished the job, so nothing is left to preserve.
     if (error instanceof GroupGone) return [];
     throw error;
   }

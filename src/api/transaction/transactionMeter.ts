@@ -10,7 +10,6 @@
 import { unitsOfGlobalIndex, unitsOfTable } from '../../item/capacityUnits.ts';
 import type { Units } from '../../item/capacityUnits.ts';
 import type { CapacityCharge } from '../../services/admission/capacityCharge.ts';
-import { partitionMax, tokensPerUnit } from '../../services/admission/limits.ts';
 import { Meter, minimumUnits, rethrowUnlessThrottled } from '../capacity/metering.ts';
 import type { ChargeTarget } from '../capacity/metering.ts';
 import { indexKeyOf, indexMetersOf } from '../capacity/writeMeter.ts';
@@ -37,7 +36,6 @@ const totalOf = (account: Account, units: readonly Units[]): number =>
 /** Every array that a method takes or returns has one element for each member. */
 export class TransactionMeter {
   readonly #members: readonly TransactionMember[];
-  readonly #kind: ChargeTarget['kind'];
   readonly #minUnits: readonly number[];
   readonly #groups: readonly number[];
   readonly #accounts: Account[] = [];
@@ -51,7 +49,6 @@ export class TransactionMeter {
     minUnits: readonly number[],
   ) {
     this.#members = members;
-    this.#kind = kind;
     this.#minUnits = minUnits;
     this.#groups = members.map(({ key }) => context.items.groupOf(key));
     for (const table of new Map(members.map((each) => [each.table.id, each.table])).values()) {
@@ -115,24 +112,10 @@ export class TransactionMeter {
     return this.#tableMeters[position]!.recordThrottled('partition', attributes);
   }
 
-  /**
-   * The charges that the members carry to their partitions. If a partition's members together cost
-   * more than its ceiling, the first carries all their charges, because a node of an earlier
-   * release admits each member by itself.
-   */
+  /** The charges that the members carry to their partitions. */
   partitionCharges(): readonly (CapacityCharge | undefined)[] {
-    const groups = this.#groups;
-    const charges = groups.map((group, i) =>
+    return this.#groups.map((group, i) =>
       this.#tableMeters[i]!.partitionCharge({ group, units: this.#minUnits[i]! }),
     );
-    const costs = new Map<number, number>();
-    for (const [i, group] of groups.entries())
-      costs.set(group, (costs.get(group) ?? 0) + (charges[i]?.cost ?? 0));
-    return charges.map((charge, i) => {
-      const cost = costs.get(groups[i]!)!;
-      if (charge?.isEnforced !== true || cost <= partitionMax[this.#kind] * tokensPerUnit)
-        return charge;
-      return groups.indexOf(groups[i]!) === i ? { ...charge, cost } : undefined;
-    });
   }
 }

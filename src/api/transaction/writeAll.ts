@@ -87,8 +87,8 @@ function canonicalText(json: unknown, levels = levelsMax): string {
 function idempotentRequestOf(input: Parameters): WriteRequest['request'] {
   const token = input.text('ClientRequestToken');
   if (token === undefined) return undefined;
-  // Omit default values, so that the result matches that of earlier versions, which compare only
-  // the items.
+  // Omit default values, so that a request without them has the content that the ledger stores for
+  // its items alone.
   const nonDefaults = ['ReturnConsumedCapacity', 'ReturnItemCollectionMetrics']
     .map((name) => input.text(name) ?? 'NONE')
     .filter((capacityLevel) => capacityLevel !== 'NONE');

@@ -1,8 +1,6 @@
 /**
  * The capacity charge that a request carries to the partition that serves it, and its wire
  * encoding.
- *
- * Invariant: A node that does not support charges is never sent one.
  */
 import type { ByteReader, ByteWriter } from '../../platform/bytes.ts';
 
@@ -20,10 +18,7 @@ export interface CapacityCharge {
   readonly isEnforced: boolean;
 }
 
-/**
- * A client probes for support by reading this key in no group. A node that supports charges echoes
- * it.
- */
+/** A client of the last release sends charges only to a node that echoes this key, read in no group. */
 export const chargeProbeKey = 'toll';
 
 export function writeCapacityCharge(

@@ -33,7 +33,7 @@ export class HashRing {
   serversOf(id: string): readonly string[] {
     const at = crc32(id);
     const first = this.#points.findIndex((point) => point.at >= at);
-    // Beyond the last point, `first` is -1, which starts at that point as in all earlier releases.
+    // Beyond the last point, `first` is -1, which starts at that point.
     const inOrder = [...this.#points.slice(first), ...this.#points.slice(0, first)];
     return [...new Set(inOrder.map(({ server }) => server))];
   }

@@ -36,7 +36,7 @@ const responseSchema = z.object({
   tokens: count,
   laterMs: z.number().optional(),
   units: z.number(),
-  left: count.optional(),
+  left: count,
   grant: count.optional(),
   servers: z
     .array(z.object({ id: z.string(), hostPort: z.string() }))
@@ -74,10 +74,7 @@ export const decodeTokenRequest = (key: string): TokenRequest | undefined =>
     ? (parseValidJson(requestSchema, key.slice(requestPrefix.length)) as TokenRequest | undefined)
     : undefined;
 
-/**
- * Returns undefined if the node has no level of the bucket yet, or is of an earlier version that has no
- * token server.
- */
+/** Returns undefined if the node has no level of the bucket yet. */
 export const decodeTokenResponse = (text: string | null): TokenResponse | undefined =>
   text === null ? undefined : (parseValidJson(responseSchema, text) as TokenResponse | undefined);
 

@@ -66,7 +66,7 @@ export class TokenServer {
     if (this.#buckets.lacksLevel(request)) return undefined;
     const response = this.#buckets.handleRequest(request);
     const { servers } = this.#options;
-    const hasOtherRing = request.ring !== undefined && request.ring !== this.#ringDigest;
+    const hasOtherRing = request.ring !== this.#ringDigest;
     return hasOtherRing && servers.length > 0 ? { ...response, servers } : response;
   }
 

@@ -251,10 +251,7 @@ interface StatusSources {
   readonly placer: Pick<GroupPlacer, 'splitsOf'>;
 }
 
-/**
- * Fetches each node's disk space. Omits nodes that are down, run in memory or run an earlier
- * version.
- */
+/** Fetches each node's disk space. Omits nodes that are down or run in memory. */
 async function fetchDiskSpace(
   { nodes }: RegionConfig,
   fetchJson: (http: Address, path: string) => Promise<unknown>,

@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import type { FormatState } from '../../protocol/deployment.ts';
 import { NewerFormat } from '../../storage/fileFormat.ts';
 import { readIdentity } from '../../storage/identity.ts';
-import { configuredGroupsMax } from '../../storage/placement.ts';
 import { realDisk } from '../../platform/disk.ts';
 import type { KeyRing } from '../../platform/keys.ts';
 import type { Address } from '../../platform/wire.ts';
@@ -18,23 +17,18 @@ import { regionStatus } from '../control/status/regionStatus.ts';
 import type { RegionStatus } from '../control/status/regionStatus.ts';
 import { fetchNodeStatuses, withRuntimeGroups } from '../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
-import { StatusError, fetchPage, isPlainHttpError } from '../region/fetchPage.ts';
+import { fetchPage, isPlainHttpError } from '../region/fetchPage.ts';
 import type { FetchOptions } from '../region/fetchPage.ts';
-import {
-  formatOf,
-  hasRecordedFormats,
-  persistedFormats,
-  newestFormat,
-  advertisedFormats,
-} from '../region/formats.ts';
+import { hasRecordedFormats, persistedFormats, newestFormat } from '../region/formats.ts';
 import type { Program } from '../region/formats.ts';
 import type { NodeEntry, RegionConfig } from '../region/regionConfig.ts';
+import { programOf } from '../region/releases.ts';
 import type { EndpointAddress } from './endpointAddress.ts';
 
 /**
  * One process of the region. `reads` is the newest format that its program can read, `pinned` the
  * newest that it has pinned, and `inUse` the newest that may have been written. Fields that a
- * process does not report are absent. Releases from before format pinning report no version.
+ * process does not report are absent.
  */
 export interface SurveyedProcess extends Partial<Program>, Partial<FormatState> {
   readonly name: string;
@@ -64,13 +58,6 @@ export interface SurveyOptions {
   readonly endpoints: readonly EndpointAddress[];
 }
 
-async function fetchProgram(http: Address, options: FetchOptions): Promise<Partial<Program>> {
-  const health = (await fetchPage(http, '/health', options)) as {
-    readonly program?: Program;
-  } | null;
-  return health?.program ?? {};
-}
-
 /** Only a refused connection proves that a process is not running. */
 function classifyFailure(error: unknown): Pick<SurveyedProcess, 'state' | 'reasons'> {
   const { code, message } = error as NodeJS.ErrnoException;
@@ -86,22 +73,16 @@ async function surveyRunningNode(
   status: NodeStatus,
   keys?: KeyRing,
 ): Promise<SurveyedProcess> {
-  const { reads, pinned, inUse } = advertisedFormats(status.terms);
-  const hasTableGroups = status.groups.some(({ group }) => group > configuredGroupsMax);
-  const minimumFormat = hasTableGroups ? formatOf('groups of tables') : 0;
-  // The first release has no readiness page, so its readiness is judged by its groups instead.
   const isReady = await fetchPage(entry.http, '/ready', { keys }).then(
     () => true,
-    (error: unknown) => error instanceof StatusError && error.status === 404,
+    () => false,
   );
   return {
-    ...(await fetchProgram(entry.http, { keys }).catch(() => ({}))),
+    ...(status.version !== undefined && { version: status.version }),
+    ...status.terms?.formats,
     name: entry.id,
     role: 'node',
     state: isReady ? 'ready' : 'unready',
-    reads: Math.max(reads, minimumFormat),
-    pinned: Math.max(pinned, minimumFormat),
-    inUse,
     reasons: status.reasons ?? [],
     peers: status.peers,
   };
@@ -135,7 +116,7 @@ async function surveyService(
   options: FetchOptions,
 ): Promise<SurveyedProcess> {
   try {
-    return { ...(await fetchProgram(http, options)), name, role, state: 'ready' };
+    return { ...programOf(await fetchPage(http, '/health', options)), name, role, state: 'ready' };
   } catch (error) {
     return { name, role, ...classifyFailure(error) };
   }

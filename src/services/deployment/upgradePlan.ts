@@ -7,17 +7,16 @@
  * a program that cannot read it.
  */
 import { start, stop } from '../../protocol/deployment.ts';
+import type { FormatState } from '../../protocol/deployment.ts';
 import { describeFormat } from '../region/formats.ts';
 import type { Program } from '../region/formats.ts';
+import { describeIfTooOld, isLaterVersion, tooOldRemedy } from '../region/releases.ts';
 import type { Survey, SurveyedProcess } from './survey.ts';
 
 export interface UpgradePlan {
   readonly region: string;
-  /**
-   * The version to deploy. Without `version`, it stands for any release that reads formats up to
-   * `reads`.
-   */
-  readonly target: Pick<Program, 'reads'> & Partial<Program>;
+  /** The version to deploy. */
+  readonly target: Program;
   /**
    * `go` means that the process `next` may be replaced now. `stopped` means that no node is
    * running, so all may be replaced at once.
@@ -29,7 +28,7 @@ export interface UpgradePlan {
   readonly reasons: readonly string[];
   /** The newest format that may have been written, according to the nodes. */
   readonly inUse: number;
-  /** The region can be rolled back to any version that reads this format. */
+  /** A rollback needs a version that reads this format. */
   readonly backTo: number;
   /** The processes that do not run the target yet, in the order in which to replace them. */
   readonly order: readonly string[];
@@ -53,42 +52,23 @@ const poweredOffHint =
 
 const isRunning = ({ state }: SurveyedProcess): boolean => state === 'ready' || state === 'unready';
 
-function runsTarget(
-  { state, version, reads }: SurveyedProcess,
-  target: UpgradePlan['target'],
-): boolean {
+function runsTarget({ state, version, reads }: SurveyedProcess, target: Program): boolean {
   // The version is not known if nothing listens at the address (`silent`) or the query failed.
   if (state === 'silent' || state === 'unknown') return false;
-  if (target.version !== undefined) return version === target.version && reads === target.reads;
-  // In early releases, only the nodes report which formats they read.
-  return reads === target.reads || (reads === undefined && version === undefined);
-}
-
-/** Compares by semantic version precedence, in which a prerelease comes before its release. */
-function isLaterVersion(version: string, other: string): boolean {
-  const partsOf = (text: string): readonly string[] => /^([^-+]*)-?([^+]*)/.exec(text)!.slice(1);
-  const compare = (a = '', b = ''): number => a.localeCompare(b, 'en', { numeric: true });
-  const [release, prerelease] = partsOf(version);
-  const [otherRelease, otherPrerelease] = partsOf(other);
-  if (release !== otherRelease) return compare(release, otherRelease) > 0;
-  return otherPrerelease !== '' && (prerelease === '' || compare(prerelease, otherPrerelease) > 0);
+  return version === target.version && reads === target.reads;
 }
 
 /**
  * Whether the target is older than a running process. The version decides only if both read the
  * same formats.
  */
-const isRollback = ({ processes }: Survey, target: UpgradePlan['target']): boolean =>
+const isRollback = ({ processes }: Survey, target: Program): boolean =>
   processes.some(({ reads = 0, version }) => {
     if (reads !== target.reads) return reads > target.reads;
-    if (version === undefined || target.version === undefined) return false;
-    return isLaterVersion(version, target.version);
+    return version !== undefined && isLaterVersion(version, target.version);
   });
 
-function replacementOrder(
-  survey: Survey,
-  target: UpgradePlan['target'],
-): readonly SurveyedProcess[] {
+function replacementOrder(survey: Survey, target: Program): readonly SurveyedProcess[] {
   const { processes, status } = survey;
   const isReversed = isRollback(survey, target);
   const rank = ({ role }: SurveyedProcess): number =>
@@ -155,12 +135,28 @@ function reasonsToWait(next: SurveyedProcess, survey: Survey, inUse: number): re
   return [...new Set(reasons.flatMap((why) => why ?? []))].slice(0, reasonsMax);
 }
 
+/** Returns an empty list if the target may run beside every running process, and on the data. */
+function reasonsToRefuse(
+  { processes }: Survey,
+  target: Program,
+  formats: FormatState,
+): readonly string[] {
+  const tooOld = processes
+    .filter(isRunning)
+    .flatMap(({ name, version }) => describeIfTooOld(name, version) ?? []);
+  if (tooOld.length > 0) return [...tooOld.slice(0, reasonsMax), `${tooOldRemedy}.`];
+  if (start(formats, { reads: target.reads, others: [] }) !== undefined) return [];
+  const pinningNodes = processes
+    .filter(({ pinned }) => pinned === formats.pinned)
+    .map(({ name }) => name);
+  return [
+    `${describeFormat(formats.pinned)} is pinned on ${pinningNodes.join(', ')}, but the target ` +
+      `version only reads up to ${describeFormat(target.reads)}`,
+  ];
+}
+
 /** `requestedNext` names the process to stop next, regardless of the version that it runs. */
-export function upgradePlan(
-  survey: Survey,
-  target: UpgradePlan['target'],
-  requestedNext?: string,
-): UpgradePlan {
+export function upgradePlan(survey: Survey, target: Program, requestedNext?: string): UpgradePlan {
   const inUse = Math.max(0, ...survey.processes.map((surveyed) => surveyed.inUse ?? 0));
   const highestPinnedFormat = Math.max(
     0,
@@ -168,10 +164,8 @@ export function upgradePlan(
   );
   // A node pins a format before using it, which rules out versions that cannot read it. The other
   // nodes pin the same format a moment later, so the highest pin applies to the whole region.
-  const isCompatible =
-    start({ pinned: highestPinnedFormat, inUse }, { reads: target.reads, others: [] }) !==
-    undefined;
-  const order = isCompatible ? replacementOrder(survey, target) : [];
+  const refusals = reasonsToRefuse(survey, target, { pinned: highestPinnedFormat, inUse });
+  const order = refusals.length === 0 ? replacementOrder(survey, target) : [];
   const { processes } = survey;
   const common = {
     region: survey.status.region,
@@ -181,15 +175,7 @@ export function upgradePlan(
     processes,
   };
   const plan = { ...common, order: order.map(({ name }) => name), reasons: [] };
-  if (!isCompatible) {
-    const pinningNodes = processes
-      .filter(({ pinned }) => pinned === highestPinnedFormat)
-      .map(({ name }) => name);
-    const why =
-      `${describeFormat(highestPinnedFormat)} is pinned on ${pinningNodes.join(', ')}, but the target ` +
-      `version only reads up to ${describeFormat(target.reads)}`;
-    return { ...plan, verdict: 'refused', reasons: [why] };
-  }
+  if (refusals.length > 0) return { ...plan, verdict: 'refused', reasons: refusals };
   const nodes = processes.filter(({ role }) => role === 'node');
   if (nodes.every(({ state }) => state === 'stopped'))
     return { ...plan, verdict: 'stopped', order: [] };

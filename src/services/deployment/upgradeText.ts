@@ -4,6 +4,7 @@
  * read.
  */
 import { describeFormat } from '../region/formats.ts';
+import { lastRelease } from '../region/releases.ts';
 import type { SurveyedProcess } from './survey.ts';
 import type { UpgradePlan } from './upgradePlan.ts';
 
@@ -17,8 +18,7 @@ function cellsOf({
   reads,
   pinned,
 }: SurveyedProcess): readonly string[] {
-  const versionPlaceholder = state === 'silent' || state === 'unknown' ? '-' : 'earlier';
-  return [name, role, state, version ?? versionPlaceholder, `${reads ?? '-'}`, `${pinned ?? '-'}`];
+  return [name, role, state, version ?? '-', `${reads ?? '-'}`, `${pinned ?? '-'}`];
 }
 
 function formatTable(processes: readonly SurveyedProcess[]): readonly string[] {
@@ -46,19 +46,18 @@ function formatVerdict({ verdict, next, processes }: UpgradePlan): string {
 
 export function upgradeText(plan: UpgradePlan): string {
   const { region, target, inUse, backTo: rollbackFormat, order, reasons, processes } = plan;
-  const predatesPinning = ({ version, pinned = 0 }: SurveyedProcess): boolean =>
-    version === undefined && pinned > inUse;
-  const isInUseUnknown = processes.some(predatesPinning);
-  const program =
-    target.version === undefined ? 'a version that' : `this version, ${target.version}, which`;
+  const rollback =
+    rollbackFormat <= lastRelease.reads
+      ? `to ${lastRelease.version}`
+      : `impossible, because ${describeFormat(rollbackFormat)} is pinned`;
   return [
     `region ${region}`,
     '',
     ...formatTable(processes),
     '',
-    `  target       ${program} reads up to ${describeFormat(target.reads)}`,
-    `  in use       ${isInUseUnknown ? 'not recorded by earlier versions' : describeFormat(inUse)}`,
-    `  rollback     to any version that reads ${describeFormat(rollbackFormat)}`,
+    `  target       this version, ${target.version}, which reads up to ${describeFormat(target.reads)}`,
+    `  in use       ${describeFormat(inUse)}`,
+    `  rollback     ${rollback}`,
     ...(order.length > 0 ? [`  order        ${order.join(', ')}`] : []),
     '',
     formatVerdict(plan),

@@ -9,6 +9,7 @@ import { memoryDisk } from '../../platform/memoryDisk.ts';
 import { memoryWire } from '../../platform/memoryWire.ts';
 import type { Address } from '../../platform/wire.ts';
 import { readRangePage } from '../node/serving/rangeReader.ts';
+import { program } from '../region/formats.ts';
 import { StorageNode } from '../node/storageNode.ts';
 import type { NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import { defaultLimits } from '../replica/limits.ts';
@@ -85,6 +86,7 @@ export async function startMemoryRegion(
       disk: memoryDisk(),
       itemsFolder: undefined,
       wire,
+      fetchHealth: () => Promise.resolve({ program }),
       clock: realClock,
       limits: { ...defaultLimits, commitMs },
       onFatalError,

@@ -25,7 +25,7 @@ import { archiveStore } from './archiving/archiveStore.ts';
 import { DamagedStoreCleaner } from './damagedStoreCleaner.ts';
 import { DiskFailed, toExitError, ItemsSetAside } from './disk/diskFailed.ts';
 import { FolderBehind } from './disk/peerLogTracker.ts';
-import { fetchServerTime } from '../region/fetchPage.ts';
+import { fetchPage, fetchServerTime } from '../region/fetchPage.ts';
 import { startHttpServer } from '../region/httpServer.ts';
 import { fetchNodeStatuses, runtimeGroupsOf } from './status/nodeStatus.ts';
 import { nodePages } from './status/nodePages.ts';
@@ -102,7 +102,7 @@ function startStorage(
   { folder, itemsFolder, disk, store: archiveObjectStore, wire }: NodeResources,
   { fail, restart }: RunCallbacks,
 ): Promise<StorageNode> {
-  const { region, node, fresh, logger, trace } = options;
+  const { region, node, fresh, logger, trace, keys } = options;
   return StorageNode.start({
     region,
     node,
@@ -110,6 +110,7 @@ function startStorage(
     disk,
     itemsFolder: region.inMemory ? undefined : itemsFolder,
     wire,
+    fetchHealth: (http) => fetchPage(http, '/health', { keys }),
     clock: realClock,
     wallMs,
     restart,

@@ -2,7 +2,7 @@
 import type { Engine } from '../../storage/items/itemStore.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Disk } from '../../platform/disk.ts';
-import type { Wire } from '../../platform/wire.ts';
+import type { Address, Wire } from '../../platform/wire.ts';
 import type { NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import type { Limits } from '../replica/limits.ts';
 import type { RegionTrace } from '../replica/replicationTrace.ts';
@@ -19,6 +19,8 @@ export interface StorageNodeOptions {
   /** Overrides how the item store's engine is opened. The simulator uses this. */
   readonly engine?: () => Promise<Engine>;
   readonly wire: Wire;
+  /** Fetches the `/health` page of a peer whose handshake has no version. */
+  readonly fetchHealth: (http: Address) => Promise<unknown>;
   readonly clock: Clock;
   /** The wall clock in milliseconds, which keeps running while the machine is suspended. */
   readonly wallMs?: () => number;

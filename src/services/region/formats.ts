@@ -10,7 +10,7 @@
  */
 import { createRequire } from 'node:module';
 import { init } from '../../protocol/deployment.ts';
-import type { FormatState, FormatAnnouncement } from '../../protocol/deployment.ts';
+import type { FormatState } from '../../protocol/deployment.ts';
 import { unpinnedFormatMax } from '../../storage/identity.ts';
 import type { Identity } from '../../storage/identity.ts';
 
@@ -46,33 +46,6 @@ export interface Program {
 
 const { version } = createRequire(import.meta.url)('bisim/package.json') as Program;
 export const program: Program = { version, reads: newestFormat };
-
-/**
- * Versions that predate format numbers send and expect these handshake flags instead. Each flag
- * maps to the format that it stands for. Do not add any more.
- */
-const formatByLegacyFlag = { readsSeveral: 1, splits: 3, transacts: 4, streams: 5 };
-type LegacyFlag = keyof typeof formatByLegacyFlag;
-type LegacyFlags = { readonly [flag in LegacyFlag]?: boolean | undefined };
-
-export const legacyFormatFlags: LegacyFlags = Object.fromEntries(
-  Object.keys(formatByLegacyFlag).map((flag) => [flag, true]),
-);
-
-/**
- * Returns the formats that a node announces in its handshake. The oldest versions send no
- * handshake. A version that does not pin formats may have written any format that it can read.
- */
-export function advertisedFormats(
-  handshake: (LegacyFlags & { readonly formats?: FormatAnnouncement | undefined }) | undefined,
-): FormatAnnouncement {
-  if (handshake?.formats !== undefined) return handshake.formats;
-  const flagsSet = Object.entries(formatByLegacyFlag).filter(
-    ([flag]) => handshake?.[flag as LegacyFlag] === true,
-  );
-  const reads = Math.max(0, ...flagsSet.map(([, format]) => format));
-  return { reads, pinned: reads, inUse: 0 };
-}
 
 /**
  * The formats of a new region. A region cannot be downgraded below the version that created it, so

@@ -9,12 +9,14 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod/v3';
 import { init } from '../../protocol/deployment.ts';
-import { legacyFormatFlags, describeFormat, newestFormat, advertisedFormats } from './formats.ts';
+import { describeFormat, newestFormat, program } from './formats.ts';
 import type { GroupConfig, RegionConfig } from './regionConfig.ts';
 import { configuredGroupsMax, placement } from '../../storage/placement.ts';
 
 const handshakeSchema = z.object({
   node: z.string(),
+  /** The node's version. The last release omits it, and reports it only at `/health`. */
+  version: z.string().optional(),
   region: z.string(),
   role: z.enum(['storage', 'log']),
   /**
@@ -41,14 +43,9 @@ const handshakeSchema = z.object({
    * The newest data format that the node can read, that it has recorded on disk, and that all nodes
    * have recorded: see src/protocol/deployment.ts.
    */
-  formats: z.object({ reads: z.number(), pinned: z.number(), inUse: z.number() }).optional(),
-  // Older versions send these flags instead of `formats`: see src/services/region/formats.ts.
-  readsSeveral: z.boolean().optional(),
-  splits: z.boolean().optional(),
-  transacts: z.boolean().optional(),
-  streams: z.boolean().optional(),
+  formats: z.object({ reads: z.number(), pinned: z.number(), inUse: z.number() }),
   /** The IDs of the nodes in this node's config. The node communicates with no others. */
-  nodes: z.array(z.string()).readonly().optional(),
+  nodes: z.array(z.string()).readonly(),
 });
 
 export type HandshakeInfo = Readonly<z.infer<typeof handshakeSchema>>;
@@ -89,6 +86,7 @@ export function buildHandshakeInfo(
   const { leaseMs, driftMs, inMemory } = region;
   return {
     node,
+    version: program.version,
     region: region.region,
     history: historyId,
     groups: groups.length,
@@ -102,7 +100,6 @@ export function buildHandshakeInfo(
     archives: region.archive !== undefined,
     leaseMs,
     driftMs,
-    ...legacyFormatFlags,
     formats: { ...init, reads: newestFormat },
     nodes: region.nodes.map(({ id }) => id),
   };
@@ -132,16 +129,13 @@ const mustMatch: readonly {
   { field: 'inMemory', name: 'inMemory', hint: sameConfigHint },
 ];
 
-/**
- * Explains why `node` is too old for the format that `peer` knows to be in use, or returns undefined.
- * `handshake` is undefined for a version that sends no handshake.
- */
-export function findOutdatedFormat(
-  node: string,
-  handshake: HandshakeInfo | undefined,
+/** Explains why a node cannot read the format that `peer` knows to be in use, or returns undefined. */
+function findOutdatedFormat(
+  { node, formats }: HandshakeInfo,
   peer: HandshakeInfo,
 ): string | undefined {
-  const [{ reads }, { inUse }] = [advertisedFormats(handshake), advertisedFormats(peer)];
+  const { reads } = formats;
+  const { inUse } = peer.formats;
   if (reads >= inUse) return undefined;
   return (
     `${describeFormat(inUse)} is in use, but ${node} only reads up to ` +
@@ -163,10 +157,7 @@ export function findIncompatibility(
     const { node: peer } = peerInfo;
     return `${name} is ${String(ownValue)} on ${node} and ${String(peerValue)} on ${peer}. ${hint(node, peer)}.`;
   }
-  return (
-    findOutdatedFormat(peerInfo.node, peerInfo, localInfo) ??
-    findOutdatedFormat(localInfo.node, localInfo, peerInfo)
-  );
+  return findOutdatedFormat(peerInfo, localInfo) ?? findOutdatedFormat(localInfo, peerInfo);
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * The text with which a node reports that full disks keep a group from accepting a write. Clients
- * recognize it by its prefix, which earlier versions also use.
+ * recognize it by its prefix.
  */
 const prefix = 'rejects writes: ';
 

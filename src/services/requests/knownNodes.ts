@@ -41,7 +41,7 @@ export const formatNodeList = (nodes: readonly NodeAddress[]): string =>
 
 /**
  * A node appends this line to the node list if it was told to delete the group. The line has no
- * address, so older clients skip it.
+ * address, so it names no node.
  */
 const droppedLine = 'dropped';
 
@@ -92,7 +92,7 @@ export class KnownNodes {
     return link;
   }
 
-  /** Adds the nodes listed by `formatNodeList`. Older nodes send no list. */
+  /** Adds the nodes listed by `formatNodeList`. */
   addNodes(text: string | null): void {
     for (const line of decodeNoGroup(text).nodeList.split('\n')) {
       const [node = '', hostPort] = line.split(' ');

@@ -3,15 +3,14 @@
  * frame, and responses may arrive in any order.
  *
  * A write carries a deadline in the node's own clock, so the wall clocks of different machines are
- * never compared. The client learns that clock by querying the nonexistent group 0, which older
- * nodes also answer. This costs one round trip per connection per minute.
+ * never compared. The client learns that clock by querying the nonexistent group 0. This costs
+ * one round trip per connection per minute.
  *
  * Invariants:
  * - Every request resolves exactly once: with its response, or without one if the connection is
  *   lost or the request times out.
  * - The node does not accept a write after its deadline.
  */
-import { chargeProbeKey } from '../admission/capacityCharge.ts';
 import { ByteReader, ByteWriter } from '../../platform/bytes.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Address, Link, Wire } from '../../platform/wire.ts';
@@ -91,11 +90,6 @@ export class NodeLink {
   #clockEstimate: NodeTime | undefined;
   /** Whether that estimate can be used without waiting for a new query. */
   #isTimeKnown = false;
-  /**
-   * Whether the node supports requests with a capacity charge. Undefined until it has been asked on
-   * this connection.
-   */
-  #supportsCharges: boolean | undefined;
   #isSweepScheduled = false;
   /** Since when requests have been pending without any response. */
   #waitingSinceMs: number | undefined;
@@ -160,7 +154,6 @@ export class NodeLink {
     this.#connection = undefined;
     this.#invalidateNodeTime();
     this.#clockEstimate = undefined;
-    this.#supportsCharges = undefined;
     this.#waitingSinceMs = undefined;
     this.#slowness.onDisconnected();
     this.#lastFailure = reason;
@@ -237,14 +230,15 @@ export class NodeLink {
   async #queryNodeTime(timeoutMs: number): Promise<NodeTime | NoResponse> {
     const request = { group: timeGroup, key: '', op: { kind: 'get' } } as const;
     const answer = await this.ask(request, timeoutMs);
-    if (typeof answer !== 'string') {
-      const reportedTime = answer.status === 'noGroup' ? answer.value : null;
-      this.#clockEstimate = new NodeTime(this.#options.clock, reportedTime, this.#clockEstimate);
+    if (typeof answer !== 'string' && answer.status === 'noGroup' && answer.value !== null) {
+      this.#clockEstimate = new NodeTime(this.#options.clock, answer.value, this.#clockEstimate);
       this.#isTimeKnown = true;
       return this.#clockEstimate;
     }
     this.#invalidateNodeTime();
-    return answer;
+    if (typeof answer === 'string') return answer;
+    this.#lastFailure = 'it does not report its time: upgrade it';
+    return 'unsent';
   }
 
   /** Forces a new clock query before the next write. */
@@ -254,8 +248,7 @@ export class NodeLink {
   }
 
   ask(request: Omit<Request, 'id'>, timeoutMs: number): Promise<Answer> {
-    const isReady = request.charge === undefined || this.#supportsCharges !== undefined;
-    return this.#connection !== undefined && isReady
+    return this.#connection !== undefined
       ? this.#send(request, timeoutMs)
       : this.#connectAndSend(request, timeoutMs);
   }
@@ -264,14 +257,6 @@ export class NodeLink {
     if (this.#isClosed) return 'unsent';
     this.#connecting ??= this.#dial();
     if (!(await this.#waitForConnection(this.#connecting, timeoutMs))) return 'unsent';
-    if (request.charge !== undefined && this.#supportsCharges === undefined) {
-      const answer = await this.#send(
-        { group: timeGroup, key: chargeProbeKey, op: { kind: 'get' } },
-        timeoutMs,
-      );
-      if (typeof answer === 'string') return 'unsent';
-      this.#supportsCharges = answer.value === chargeProbeKey;
-    }
     return this.#send(request, timeoutMs);
   }
 
@@ -282,8 +267,7 @@ export class NodeLink {
     const id = this.#nextId;
     this.#nextId += 1;
     if (this.#batch.length === 0) this.#options.clock.soon(this.#flush);
-    const sentCharge = this.#supportsCharges === true ? charge : undefined;
-    writeRequest(this.#batch, { id, group, key, op, validity, charge: sentCharge });
+    writeRequest(this.#batch, { id, group, key, op, validity, charge });
     if (this.#batch.length > frameFlushBytes) this.#flush();
     const nowMs = this.#options.clock.nowMs();
     const untilMs = nowMs + timeoutMs;

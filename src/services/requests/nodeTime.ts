@@ -16,20 +16,16 @@ const driftRateMax = 0.001;
 export class NodeTime {
   readonly #clock: Clock;
   readonly #receivedMs: number;
-  /**
-   * A lower bound on how far the node's clock was ahead of the client's. Undefined if the node
-   * reports no time.
-   */
-  readonly #offsetMs: number | undefined;
+  /** A lower bound on how far the node's clock was ahead of the client's. */
+  readonly #offsetMs: number;
 
   /**
    * `reportedTime` is the node's clock in milliseconds, as text. The offset of the `previous`
    * estimate is retained if it is tighter, since a slow response gives a weaker bound.
    */
-  constructor(clock: Clock, reportedTime: string | null, previous?: NodeTime) {
+  constructor(clock: Clock, reportedTime: string, previous?: NodeTime) {
     this.#clock = clock;
     this.#receivedMs = clock.nowMs();
-    if (reportedTime === null) return;
     this.#offsetMs = Math.max(
       Number(reportedTime) - this.#receivedMs,
       previous?.minOffsetMs ?? -Infinity,
@@ -41,8 +37,7 @@ export class NodeTime {
   }
 
   /** The lower bound on the clock offset now, allowing for drift. */
-  get minOffsetMs(): number | undefined {
-    if (this.#offsetMs === undefined) return undefined;
+  get minOffsetMs(): number {
     return this.#offsetMs - Math.ceil((this.#clock.nowMs() - this.#receivedMs) * driftRateMax);
   }
 
@@ -50,9 +45,8 @@ export class NodeTime {
    * The validity period, on the node's clock, of a request that is sent now. Its first attempt was
    * `ageMs` ago, and it expires in `validMs`.
    */
-  validity(ageMs: number, validMs: number): Validity | undefined {
+  validity(ageMs: number, validMs: number): Validity {
     const offsetMs = this.minOffsetMs;
-    if (offsetMs === undefined) return undefined;
     const nowMs = this.#clock.nowMs();
     // A client's timeout may be fractional, but the wire format requires a non-negative integer.
     const toNodeTime = (ms: number): number => Math.max(0, Math.floor(offsetMs + ms));

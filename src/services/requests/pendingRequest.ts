@@ -20,11 +20,6 @@ export interface RoutingOptions {
   readonly charge?: CapacityCharge | undefined;
 }
 
-export interface GroupRequestOptions extends RoutingOptions {
-  /** @deprecated Use `charge`, in which `isHeld` is called `isEnforced`. */
-  readonly toll?: (Omit<CapacityCharge, 'isEnforced'> & { readonly isHeld: boolean }) | undefined;
-}
-
 export interface PendingRequest extends RoutingOptions {
   readonly group: number;
   readonly op: Request['op'];

@@ -41,8 +41,7 @@ export type ControlOp =
 
 /**
  * Replaces the node's retired replica with a new one that starts from the old one's items and
- * copies the rest from the node `source`. It combines `retire` and `build`. A node supports it if
- * its status page has `resumes` set.
+ * copies the rest from the node `source`. It combines `retire` and `build`.
  */
 export interface RebuildFromItems {
   readonly kind: 'rebuildFromItems';
@@ -51,10 +50,7 @@ export interface RebuildFromItems {
   readonly source: string;
 }
 
-/**
- * Moves a group's leadership from one replica to another. A node supports it if its status page has
- * `handsOver` set.
- */
+/** Moves a group's leadership from one replica to another. */
 export interface HandOver {
   readonly kind: 'handOver';
   readonly from: string;
@@ -129,10 +125,7 @@ export interface Validity {
   readonly untilMs: number;
 }
 
-/**
- * No group has this number. A node answers a request for it with its current time, unless the node
- * runs an older version that does not support deadlines.
- */
+/** No group has this number. A node answers a request for it with its current time. */
 export const timeGroup = 0;
 
 export interface Request {

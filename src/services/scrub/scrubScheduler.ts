@@ -46,8 +46,8 @@ export interface ScrubStatus {
   readonly compared: number;
   /** The largest time since a group was last compared, over all groups. */
   readonly oldestSeconds: number;
-  /** The number of groups whose last scrub was incomplete. Earlier versions omit this field. */
-  readonly lacking?: number;
+  /** The number of groups whose last scrub was incomplete. */
+  readonly lacking: number;
   /**
    * The groups with differing replicas or a damaged archive. `seconds` is the age of the finding,
    * and `told` lists its messages.

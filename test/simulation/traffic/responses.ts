@@ -43,7 +43,7 @@ export const isRejection = ({ status }: Response): boolean =>
   status !== 'ok' && status !== 'unknown';
 
 /**
- * Call this just before a node reads the request. A client of 0.5.0 stays with a node for as long as
+ * Call this just before a node reads the request. A client stays with a node for as long as
  * it is busy.
  */
 export function busyCheck(

@@ -124,7 +124,7 @@ it.each([
   expect(json['__type']).toMatch('ProvisionedThroughputExceededException');
 });
 
-it('charges a write afterwards if a leader of an earlier release ignores its limit', async () => {
+it('charges a write afterwards if its leader applied it beyond its limit', async () => {
   const TableName = 'upgrading';
   await createProvisionedTable(TableName, 1);
   await send('PutItem', { TableName, Item: itemOf('a', 200_000) });

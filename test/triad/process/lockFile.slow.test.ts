@@ -5,10 +5,9 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { lockFile } from '../../../src/platform/lockFile.ts';
 import { networkKind } from '../../../src/platform/networkFolder.ts';
@@ -96,7 +95,7 @@ describe('lockFile', () => {
     },
   );
 
-  it('is taken over from an older release that has exited, whatever the file contains', async () => {
+  it('is taken over from a process that has exited, whatever the file contains', async () => {
     for (const content of [
       '999999999 1\n',
       `${process.pid} 12\n`,
@@ -110,34 +109,6 @@ describe('lockFile', () => {
       await release?.();
       expect(readdirSync(folder)).toEqual([]);
     }
-  });
-
-  it('detects an older release that runs in another container by its open item store', async () => {
-    mkdirSync(join(folder, 'n1'));
-    const items = new ClassicLevel(join(folder, 'n1/items'));
-    await items.open();
-    const currentFile = readFileSync(join(folder, 'n1/items/CURRENT'));
-    await items.close();
-    // The process id belongs to another container, so no such process exists here.
-    writeFileSync(path, '999999999 1\n');
-    const code = `
-      import { ClassicLevel } from 'classic-level';
-      await new ClassicLevel(${JSON.stringify(join(folder, 'n1/items'))}).open();
-      process.stdout.write('open');
-      setInterval(() => undefined, 1000);
-    `;
-    const olderProcess = spawn(process.execPath, ['--input-type=module', '--eval', code], {
-      cwd: import.meta.dirname,
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    children.push(olderProcess);
-    await once(olderProcess.stdout, 'data');
-    expect(await lockFile(path)).toBeUndefined();
-    expect(readFileSync(path, 'utf8')).toBe('999999999 1\n');
-    expect(currentFile.length).toBeGreaterThan(0);
-    olderProcess.kill('SIGKILL');
-    await once(olderProcess, 'exit');
-    await (await lockFile(path))!();
   });
 });
 

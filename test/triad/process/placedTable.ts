@@ -10,6 +10,8 @@ import { Splitter } from '../../../src/services/control/splits/splitter.ts';
 import { TableGroups } from '../../../src/services/metadata/tableGroups.ts';
 import { fetchNodeStatuses } from '../../../src/services/node/status/nodeStatus.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
+import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
+import type { Client } from '../../../src/services/requests/client.ts';
 import { ItemClient } from '../../../src/services/requests/itemClient.ts';
 import { partitionPrefix } from '../../../src/services/requests/keyLayout.ts';
 import { realClock, wallMs } from '../../../src/platform/clock.ts';
@@ -27,18 +29,30 @@ export interface PlacedTable {
 }
 
 /** Creates a table called `name`, which starts with one group. */
-export async function createPlacedTable(
-  { client, dev: { region } }: ProcessRegion,
+export function createPlacedTable(
+  { client, dev }: ProcessRegion,
   name: string,
+): Promise<PlacedTable> {
+  const partition = { name: 'k', type: 'S' } as const;
+  const metadata = { status: 'ACTIVE', createdMs: 0, isProtected: false } as const;
+  return openPlacedTable(client, dev.region, name, (tables) =>
+    tables.create({ ...metadata, name, id, partition }),
+  );
+}
+
+/** Opens a table that `createPlacedTable` created earlier, or that `create` creates now. */
+export async function openPlacedTable(
+  client: Client,
+  region: RegionConfig,
+  name: string,
+  create?: (tables: Tables) => Promise<unknown>,
 ): Promise<PlacedTable> {
   const items = new ItemClient(client, region.groups.length);
   // Fetching this page makes the control plane create new groups at once.
   const wake = (): void => void fetchPage(region.control, '/placing').catch(() => undefined);
   const groups = new TableGroups(items, { onDemandGroupCount: 1, wake });
   const tables = new Tables({ items, clock: realClock, nowMs: wallMs, groups });
-  const partition = { name: 'k', type: 'S' } as const;
-  const metadata = { status: 'ACTIVE', createdMs: 0, isProtected: false } as const;
-  await tables.create({ ...metadata, name, id, partition });
+  await create?.(tables);
   await tables.get(name);
   const nodes = new NodeControlClient({ region, wire: securedWire(undefined), clock: realClock });
   const statuses = () => fetchNodeStatuses(region, undefined);

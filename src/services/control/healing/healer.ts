@@ -20,6 +20,8 @@ import { NodeControlClient } from '../nodeControlClient.ts';
 import { suspectLeaseFraction } from '../../node/hosting/electionTimes.ts';
 import { findControlPlaneMismatch } from '../../region/handshakeInfo.ts';
 import type { GroupConfig, RegionConfig } from '../../region/regionConfig.ts';
+import { whyTooOld } from '../../region/releases.ts';
+import { fetchNodeStatus } from '../../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../../node/status/nodeStatus.ts';
 
 export interface HealerOptions {
@@ -120,7 +122,7 @@ export class Healer {
   #plannedSinceMs = new Map<string, number>();
   #nextPassMs = 0;
   #lastTickMs: number;
-  /** The config mismatch that was last logged as the reason for suspending healing. */
+  /** The mismatch that was last logged as the reason for suspending healing. */
   #loggedMismatch: string | undefined;
   #isPassRunning = false;
   #isClosed = false;
@@ -228,11 +230,11 @@ export class Healer {
     if (leftMs <= 0) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const timeout = clock.after(leftMs, () => resolve(undefined));
-      const onResponse = (page?: unknown): void => {
+      const onResponse = (status?: NodeStatus): void => {
         timeout.cancel();
-        resolve(page as NodeStatus | undefined);
+        resolve(status);
       };
-      fetchPage(http, '/status').then(onResponse, () => onResponse());
+      fetchNodeStatus(http, fetchPage).then(onResponse, () => onResponse());
     });
   }
 
@@ -282,10 +284,12 @@ export class Healer {
     }
     // A node's `terms` are the settings on which all processes of the region must agree.
     const mismatches = statuses.flatMap((status) => {
-      return (status?.terms && findControlPlaneMismatch(region, status.terms)) ?? [];
+      if (status === undefined) return [];
+      const { node, version, terms } = status;
+      return whyTooOld(node, version) ?? (terms && findControlPlaneMismatch(region, terms)) ?? [];
     });
     if (mismatches.length > 0) {
-      // The configs disagree, so healing could replace replicas that the region depends on.
+      // Healing could replace replicas that the region depends on, or ask what a node cannot do.
       if (mismatches[0] !== this.#loggedMismatch)
         logger.error({ why: mismatches[0] }, 'healing is suspended');
       [this.#loggedMismatch] = mismatches;

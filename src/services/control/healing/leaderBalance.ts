@@ -81,10 +81,7 @@ function membersByGroup(nodes: readonly ObservedNode[]): ReadonlyMap<number, Mem
   return groups;
 }
 
-/**
- * Whether all members follow the leader, are connected to each other, and run a version that
- * supports hand-overs.
- */
+/** Whether all members follow the leader, and are connected to each other. */
 function canHandOver(leader: GroupStatus, members: readonly Member[]): boolean {
   if (members.length !== leader.members.length) return false;
   return members.every(({ node, replica }) => {
@@ -93,7 +90,7 @@ function canHandOver(leader: GroupStatus, members: readonly Member[]): boolean {
       if (node.unreachable?.includes(other.node.node) === true) return false;
       return other.node === node || node.peers.includes(other.node.node);
     });
-    return follows && isConnected && node.handsOver === true;
+    return follows && isConnected;
   });
 }
 

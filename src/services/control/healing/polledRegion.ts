@@ -29,14 +29,11 @@ export type Condition = 'working' | 'stalled' | 'lost';
 
 export type StatusOf = (node: string) => NodeStatus | undefined;
 
-/**
- * Whether either node reports that it cannot reach the other. Earlier versions make no such report,
- * and may not answer heartbeats, so their links count as working.
- */
+/** Whether either node reports that it cannot reach the other. */
 export function isCut(statusOf: StatusOf, a: string, b: string): boolean {
-  const ends = [statusOf(a), statusOf(b)].filter((status) => status !== undefined);
-  if (ends.some(({ unreachable }) => unreachable === undefined)) return false;
-  return ends.some(({ node, unreachable }) => unreachable!.includes(node === a ? b : a));
+  const reports = (from: string, to: string): boolean =>
+    statusOf(from)?.unreachable?.includes(to) === true;
+  return reports(a, b) || reports(b, a);
 }
 
 /** The links that are cut although both of their nodes respond. */
@@ -127,7 +124,7 @@ export class PolledRegion {
    * it.
    */
   isKnownTo(node: string, peers: readonly string[]): boolean {
-    return peers.every((other) => this.statusOf(other)?.terms?.nodes?.includes(node) !== false);
+    return peers.every((other) => this.statusOf(other)?.terms?.nodes.includes(node) !== false);
   }
 
   conditionOf(group: GroupConfig, leader: HostedReplica, member: string): Condition {
@@ -137,7 +134,8 @@ export class PolledRegion {
     const isStalled = leader.status.stalled?.includes(member) === true;
     if (polled.status === undefined) {
       if (isStalled) return 'stalled';
-      return this.mayStillAnswer(node) || this.#isVouchedFor(leader, member) ? 'working' : 'lost';
+      const isHeardByLeader = leader.status.silent?.includes(member) !== true;
+      return this.mayStillAnswer(node) || isHeardByLeader ? 'working' : 'lost';
     }
     // The disk is full or hangs. Unlike a restart, this gets no further grace period.
     if (!this.isWritable(node)) return 'lost';
@@ -153,11 +151,5 @@ export class PolledRegion {
     const hasOwnRepair =
       isDamaged || this.isListed('doubtful', group.number, node) || (replica.pieces ?? 0) > 0;
     return hasOwnRepair && this.areLinked(leader.node, node) ? 'working' : 'stalled';
-  }
-
-  /** Whether the leader hears from the member. Earlier versions do not say. */
-  #isVouchedFor({ node, status }: HostedReplica, member: string): boolean {
-    const reportsContact = this.statusOf(node)?.unreachable !== undefined;
-    return reportsContact && status.silent?.includes(member) !== true;
   }
 }

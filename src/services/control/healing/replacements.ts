@@ -156,14 +156,9 @@ export class Replacements {
     // The member is still there. It can only be discarded for damage, or be given the items.
     if (!this.#isWorking(outgoing)) return false;
     if (polled.isListed('damaged', group, id)) return true;
-    return this.#supportsPromotion && polled.statusOf(id)?.role === 'storage';
-  }
-
-  /** A node that does not respond may run any version. */
-  get #supportsPromotion(): boolean {
-    return this.#memberNodes.every(
-      (node) => this.#context.polled.statusOf(node)?.promotes === true,
-    );
+    // A node that does not respond may have restarted in a version that is too old.
+    const doAllRespond = this.#memberNodes.every((node) => polled.statusOf(node) !== undefined);
+    return doAllRespond && polled.statusOf(id)?.role === 'storage';
   }
 
   /** A copy that has begun is not abandoned for a brief interruption. */

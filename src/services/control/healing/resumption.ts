@@ -9,15 +9,15 @@ import { isQuorum } from '../../../protocol/replication/operators.ts';
 import type { GroupStatus, NodeStatus } from '../../node/status/nodeStatus.ts';
 
 /**
- * Whether the node supports resuming (`resumes`), the removed replica's data is intact, and the
- * leader has not truncated (`base`) the log that follows it.
+ * Whether the removed replica's data is intact, and the leader has not truncated (`base`) the log
+ * that follows it.
  */
 export function hasUsableItems(
   node: NodeStatus,
   removedReplica: GroupStatus,
   leader: GroupStatus,
 ): boolean {
-  if (node.resumes !== true || leader.members.includes(removedReplica.replica)) return false;
+  if (leader.members.includes(removedReplica.replica)) return false;
   // `doubtful` lists the groups whose replica may have lost the end of its log.
   if ([node.damaged, node.doubtful].some((groups) => groups?.includes(removedReplica.group)))
     return false;

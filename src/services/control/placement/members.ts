@@ -22,10 +22,7 @@ interface Candidate {
   leaderCount: number;
 }
 
-/**
- * A node that is down or runs too old a version is still a candidate, because there may be too few
- * others.
- */
+/** A node that is down is still a candidate, because there may be too few others. */
 function candidatesOf(
   nodes: readonly NodeEntry[],
   statuses: readonly (NodeStatus | undefined)[],

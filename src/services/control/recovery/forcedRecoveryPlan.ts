@@ -167,15 +167,11 @@ function explainMissingSource(
 
 /**
  * Chooses as an election does: the longest log among those of the latest leader, because a deposed
- * leader's log may be long with entries that were never chosen. If any replica does not report its
- * ballot, chooses the one with the highest commit index.
+ * leader's log may be long with entries that were never chosen.
  */
 function chooseSource(copies: readonly HostedReplica[]): HostedReplica | undefined {
-  const allReportBallot = copies.every(({ status }) => status.logBallot !== undefined);
-  const compareRecency = (a: GroupStatus, b: GroupStatus): number =>
-    allReportBallot ? compareBallots(a.logBallot!, b.logBallot!) : a.commit - b.commit;
   return copies.toSorted(
-    ({ status: a }, { status: b }) => compareRecency(b, a) || b.log - a.log,
+    ({ status: a }, { status: b }) => compareBallots(b.logBallot, a.logBallot) || b.log - a.log,
   )[0];
 }
 

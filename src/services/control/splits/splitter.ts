@@ -34,7 +34,7 @@ import type { GroupLoad } from '../../node/serving/groupLoad.ts';
 import { groupNumbersOn } from '../../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../../node/status/nodeStatus.ts';
 import { replicaMissingMessage } from '../../node/serving/splitting.ts';
-import { formatOf, advertisedFormats } from '../../region/formats.ts';
+import { whyTooOld } from '../../region/releases.ts';
 import { outcomeOf } from '../../requests/attempts.ts';
 import type { ItemClient } from '../../requests/itemClient.ts';
 import type { Answer } from '../../requests/nodeLink.ts';
@@ -85,33 +85,19 @@ function refusalReason(answer: Answer, polled: PolledStatuses): string {
 }
 
 /**
- * Returns the reason that no group can split now, if there is one. Earlier versions would mistake a
- * child's items for its parent's. A node with a damaged log does not know which group numbers it
- * has used, so it would refuse to create a child. In earlier versions, so would a replica without
- * its items.
+ * Returns the reason that no group can split now, if there is one. A node with a damaged log does
+ * not know which group numbers it has used, so it would refuse to create a child.
  */
 export function splitBlocker(
-  polled: readonly (
-    | Pick<NodeStatus, 'node' | 'mode' | 'terms' | 'rebuilding' | 'splitsFromLog'>
-    | undefined
-  )[],
+  polled: readonly (Pick<NodeStatus, 'node' | 'mode' | 'version'> | undefined)[],
 ): string | undefined {
   const responding = polled.filter((status) => status !== undefined);
-  const formatNodes = (nodes: typeof responding): string =>
-    nodes.map(({ node }) => node).join(' and ');
-  const outdatedNodes = responding.filter(
-    ({ terms: handshake }) => advertisedFormats(handshake).reads < formatOf('splits'),
-  );
-  if (outdatedNodes.length > 0)
-    return `${formatNodes(outdatedNodes)} cannot split groups: upgrade to this version`;
-  const rebuilding = responding.filter(
-    (status) => status.rebuilding !== undefined && status.splitsFromLog !== true,
-  );
-  if (rebuilding.length > 0)
-    return `items are being rebuilt on ${formatNodes(rebuilding)}: try again once triad status shows no damage`;
+  const [tooOld] = responding.flatMap(({ node, version }) => whyTooOld(node, version) ?? []);
+  if (tooOld !== undefined) return tooOld;
   const damaged = responding.filter(({ mode }) => mode === 'quarantined');
   if (damaged.length === 0) return undefined;
-  return `the log of ${formatNodes(damaged)} is damaged: try again once triad status shows no damage`;
+  const names = damaged.map(({ node }) => node).join(' and ');
+  return `the log of ${names} is damaged: try again once triad status shows no damage`;
 }
 
 /** A group below this size that reports no middle key is split in the middle of its key range. */

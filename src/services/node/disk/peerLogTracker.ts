@@ -77,7 +77,7 @@ function parseReport(json: string): PositionReport {
 
 /**
  * The reserved group number under which reports are sent, as JSON in the `from` field of a
- * `question` message. Earlier versions ignore messages for it.
+ * `question` message.
  */
 const logPositionGroup = 2 ** 32 + 2;
 const reportIntervalMs = 250;

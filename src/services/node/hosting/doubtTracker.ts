@@ -28,8 +28,8 @@ import { startupLeaseEndMs } from '../../replica/startupLease.ts';
 
 /**
  * Messages about replicas in doubt are sent under the group's number plus this offset, called the
- * doubt channel. No real group has such a number, so earlier versions ignore them. The channel
- * reuses three message types:
+ * doubt channel. No real group has such a number. The channel reuses
+ * three message types:
  * - `question` asks for the receiver's promised ballot, or asks the leader to start a new ballot.
  * - `accepted` reports the promised ballot.
  * - `promise` is a promise made by a replica in doubt.

@@ -1,17 +1,15 @@
 /**
  * Encodes a node's handshake, which describes its config and state to a peer. It is sent after a
  * connection's first frame, and again whenever it changes.
- *
- * Invariant: earlier versions, which have no handshake, ignore this frame.
  */
-import { ByteReader, ByteWriter, Malformed } from '../../../platform/bytes.ts';
+import { ByteReader, ByteWriter } from '../../../platform/bytes.ts';
 import { parseHandshakeInfo } from '../../region/handshakeInfo.ts';
 import type { HandshakeInfo } from '../../region/handshakeInfo.ts';
 import { readMessage, writeMessage } from '../../replica/messageCodec.ts';
 
 /**
  * The handshake is sent as JSON in the `from` field of a `question` message, under this reserved
- * group number. Earlier versions ignore messages for groups that they do not hold.
+ * group number.
  */
 const handshakeGroup = 2 ** 32 + 1;
 const handshakePrefix = new ByteWriter().count(handshakeGroup).take();
@@ -26,11 +24,12 @@ export function encodeHandshake(handshake: HandshakeInfo): Buffer {
   return writer.take();
 }
 
-/** Returns undefined if the frame is not a handshake. */
+export const isHandshakeFrame = (frame: Buffer): boolean =>
+  frame.subarray(0, handshakePrefix.length).equals(handshakePrefix);
+
+/** Returns undefined if the frame is not a valid handshake. */
 export function decodeHandshake(frame: Buffer): HandshakeInfo | undefined {
-  if (!frame.subarray(0, handshakePrefix.length).equals(handshakePrefix)) return undefined;
+  if (!isHandshakeFrame(frame)) return undefined;
   const { message } = readMessage(new ByteReader(frame));
-  const handshake = message.type === 'question' ? parseHandshakeInfo(message.from) : undefined;
-  if (handshake === undefined) throw new Malformed('malformed handshake terms');
-  return handshake;
+  return message.type === 'question' ? parseHandshakeInfo(message.from) : undefined;
 }

@@ -8,29 +8,27 @@
  *
  * Invariants:
  * - A peer is ignored if working with it could produce wrong results.
+ * - A peer is ignored unless it has reported a version, and that is at least the last release.
  * - Only the founder assigns the history ID, so all nodes have the same one.
  */
 import { newHistoryId } from '../../../storage/identity.ts';
 import { Malformed } from '../../../platform/bytes.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Address } from '../../../platform/wire.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
 import { founderOf } from '../disk/nodeIdentity.ts';
 import type { NodeIdentity } from '../disk/nodeIdentity.ts';
 import { effectiveLeaseMs } from '../../region/leaseDuration.ts';
-import { advertisedFormats } from '../../region/formats.ts';
-import {
-  findIncompatibility,
-  findOutdatedFormat,
-  buildHandshakeInfo,
-} from '../../region/handshakeInfo.ts';
+import { lastRelease, programOf, tooOldRemedy, whyTooOld } from '../../region/releases.ts';
+import { findIncompatibility, buildHandshakeInfo } from '../../region/handshakeInfo.ts';
 import type { HandshakeInfo } from '../../region/handshakeInfo.ts';
 import { FormatGate } from './formatGate.ts';
 
 /**
- * The most frames that are deferred until the region's history ID is known. More would be stale by
- * then.
+ * The most frames that are deferred until the region's history ID, or a peer's version, is known. More
+ * would be stale by then.
  */
-const deferredFramesMax = 1_024;
+export const deferredFramesMax = 1_024;
 /**
  * How long a rejection stays listed. A rejected node reconnects sooner than this, unless it has
  * stopped.
@@ -47,6 +45,8 @@ export interface HandshakesOptions {
   readonly onChanged: () => void;
   /** Whether a connection from the given node to this one is open. */
   readonly isConnectedFrom: (node: string) => boolean;
+  /** Fetches a peer's `/health` page. */
+  readonly fetchHealth: (http: Address) => Promise<unknown>;
   /** Called once for each node whose config or data is incompatible. */
   readonly onPeerRejected: (reason: string) => void;
 }
@@ -66,8 +66,8 @@ export class Handshakes {
   readonly formats: FormatGate;
   readonly #options: HandshakesOptions;
   readonly #founder: string;
-  /** The handshake of each accepted peer. Undefined for an earlier version that sends none. */
-  readonly #peerHandshakes = new Map<string, HandshakeInfo | undefined>();
+  /** The handshake of each accepted peer. */
+  readonly #peerHandshakes = new Map<string, HandshakeInfo>();
   readonly #refusals = new Map<string, { readonly reason: string; readonly atMs: number }>();
   readonly #deferredDeliveries: (() => void)[] = [];
   #ownHandshake: HandshakeInfo;
@@ -130,9 +130,7 @@ export class Handshakes {
 
   /** The shortest time for which a local leader can rely on any peer's lease grant. */
   get leaseMs(): number {
-    const peerHandshakes = [...this.#peerHandshakes.values()].flatMap(
-      (peerHandshake) => peerHandshake ?? [],
-    );
+    const peerHandshakes = [...this.#peerHandshakes.values()];
     return Math.min(
       this.#ownHandshake.leaseMs,
       ...peerHandshakes.map((peerHandshake) => effectiveLeaseMs(this.#ownHandshake, peerHandshake)),
@@ -140,23 +138,52 @@ export class Handshakes {
   }
 
   /**
-   * Handles a peer's handshake, which is undefined for an earlier version. Returns why the peer is
-   * rejected, or undefined if it is accepted.
+   * Asks a peer whose handshake has no version. The last release sends such a handshake, and so do the
+   * releases before it. Resolves to why the peer is rejected, or to undefined if it is recent enough.
    */
-  receiveHandshake(node: string, peerHandshake: HandshakeInfo | undefined): string | undefined {
-    const reason = peerHandshake
-      ? findIncompatibility(this.terms, peerHandshake)
-      : findOutdatedFormat(node, peerHandshake, this.terms);
-    if (reason === undefined) {
-      this.#peerHandshakes.set(node, peerHandshake);
-      this.#recordDiskFlags(node, peerHandshake ?? {});
-      this.#refusals.delete(node);
-      this.#learnHistoryId(peerHandshake);
-      this.formats.receiveAnnouncement(node, advertisedFormats(peerHandshake));
-    } else {
-      if (this.#refusals.get(node)?.reason !== reason) this.#options.onPeerRejected(reason);
-      this.#refusals.set(node, { reason, atMs: this.#options.clock.nowMs() });
+  async checkVersion(node: string): Promise<string | undefined> {
+    const { region, fetchHealth, clock } = this.#options;
+    const { http } = region.nodes.find(({ id }) => id === node)!;
+    let health: unknown;
+    try {
+      health = await fetchHealth(http);
+    } catch (error) {
+      const reason =
+        `the version of ${node} is unknown, because its /health at ${http.host}:${http.port} ` +
+        `failed: ${(error as Error).message}. Let the nodes reach each other's http ports.`;
+      // This is not logged, because a node that is starting dials before it serves that page.
+      this.#refusals.set(node, { reason, atMs: clock.nowMs() });
+      return reason;
     }
+    const reason = whyTooOld(node, programOf(health)?.version);
+    return reason && this.#reject(node, reason);
+  }
+
+  /** Rejects a peer whose handshake is missing or lacks a field, such as `formats`. Returns why. */
+  rejectUnreadable(node: string): string {
+    const cause = `${node} sends no valid handshake, like a version older than ${lastRelease.version}`;
+    return this.#reject(node, `${cause}. ${tooOldRemedy}.`);
+  }
+
+  /** Returns why the peer is rejected, or undefined if it is accepted. */
+  receiveHandshake(peerHandshake: HandshakeInfo): string | undefined {
+    const { node, version } = peerHandshake;
+    // Without a version, the peer has passed `checkVersion`.
+    const reason =
+      (version === undefined ? undefined : whyTooOld(node, version)) ??
+      findIncompatibility(this.terms, peerHandshake);
+    if (reason !== undefined) return this.#reject(node, reason);
+    this.#peerHandshakes.set(node, peerHandshake);
+    this.#recordDiskFlags(node, peerHandshake);
+    this.#refusals.delete(node);
+    this.#learnHistoryId(peerHandshake);
+    this.formats.receiveAnnouncement(node, peerHandshake.formats);
+    return undefined;
+  }
+
+  #reject(node: string, reason: string): string {
+    if (this.#refusals.get(node)?.reason !== reason) this.#options.onPeerRejected(reason);
+    this.#refusals.set(node, { reason, atMs: this.#options.clock.nowMs() });
     return reason;
   }
 
@@ -190,7 +217,7 @@ export class Handshakes {
     const isFounderWithAllHandshakes =
       node === this.#founder && this.#peerHandshakes.size === region.nodes.length - 1;
     const anyPeerHasHistory = [...this.#peerHandshakes.values()].some(
-      (handshake) => (handshake?.history ?? '') !== '',
+      ({ history }) => history !== '',
     );
     if (isFounderWithAllHandshakes && !anyPeerHasHistory) this.#adoptHistoryId(newHistoryId());
   }

@@ -12,8 +12,9 @@ import { ByteWriter, Malformed } from '../../../platform/bytes.ts';
 import type { Identity } from '../../../platform/keys.ts';
 import type { Link } from '../../../platform/wire.ts';
 import { readHello } from '../../requests/hello.ts';
-import { decodeHandshake } from './handshakeFrame.ts';
+import { decodeHandshake, isHandshakeFrame } from './handshakeFrame.ts';
 import type { Hello } from '../../requests/hello.ts';
+import { deferredFramesMax } from './handshakes.ts';
 import type { Handshakes } from './handshakes.ts';
 import { LeaseReader } from './leaseRoundCodec.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
@@ -34,7 +35,11 @@ export class InboundConnection {
   readonly isClientRejected: boolean;
   readonly #assembler = new FrameAssembler();
   readonly #handshakes: Handshakes;
-  #hasHandshake = false;
+  readonly #link: Link;
+  /** Whether the peer has sent a handshake, and its version is known. */
+  #isIdentified = false;
+  /** Redelivers the frames that have arrived while the peer is asked for its version. */
+  #heldFrames: (() => void)[] | undefined;
   #isDeferred = false;
   /** The handshake was rejected, and the connection is closing. */
   #isHandshakeRejected = false;
@@ -46,39 +51,68 @@ export class InboundConnection {
   /** How much earlier than usual a local leader must stop relying on this peer's lease grants. */
   #leaseShorteningMs = 0;
 
-  constructor(hello: Hello, isClientRejected: boolean, handshakes: Handshakes) {
+  constructor(hello: Hello, isClientRejected: boolean, link: Link, handshakes: Handshakes) {
     this.hello = hello;
     this.isClientRejected = isClientRejected;
+    this.#link = link;
     this.#handshakes = handshakes;
   }
 
   /**
    * Handles a frame from a peer. Returns a complete batch of replica messages, or undefined if
-   * there is none yet. If the frame must wait until the region's identity is known, `redeliver` is
-   * called then.
+   * there is none yet. If the frame must wait until the peer's version or the region's identity is
+   * known, `redeliver` is called then.
    */
   receiveFrame(frame: Buffer, redeliver: () => void): Buffer | undefined {
     if (this.#isHandshakeRejected) return undefined;
+    if (this.#heldFrames !== undefined) {
+      if (this.#heldFrames.push(redeliver) > deferredFramesMax)
+        this.#reject('its version is unknown');
+      return undefined;
+    }
     const handshake = decodeHandshake(frame);
+    if (handshake === undefined && (!this.#isIdentified || isHandshakeFrame(frame)))
+      this.#reject(this.#handshakes.rejectUnreadable(this.hello.from));
+    if (!this.#isIdentified && handshake?.version === undefined) {
+      this.#holdUntilIdentified([redeliver]);
+      return undefined;
+    }
+    this.#isIdentified = true;
     if (handshake !== undefined) this.#isDeferred = this.#handshakes.mustDefer(handshake);
     if (this.#isDeferred) {
       this.#handshakes.defer(redeliver);
       return undefined;
     }
-    if (handshake !== undefined || !this.#hasHandshake) this.#acceptHandshake(handshake);
+    if (handshake !== undefined) this.#acceptHandshake(handshake);
     return handshake === undefined ? this.#assembler.add(frame) : undefined;
   }
 
-  #acceptHandshake(peerHandshake: HandshakeInfo | undefined): void {
+  #reject(reason: string): never {
+    this.#isHandshakeRejected = true;
+    throw new Malformed(reason);
+  }
+
+  /** Each connection asks anew, because the peer may have restarted in another version. */
+  #holdUntilIdentified(heldFrames: (() => void)[]): void {
+    this.#heldFrames = heldFrames;
+    void this.#handshakes.checkVersion(this.hello.from).then((reason) => {
+      this.#heldFrames = undefined;
+      if (reason !== undefined) {
+        this.#isHandshakeRejected = true;
+        return this.#link.close(reason);
+      }
+      this.#isIdentified = true;
+      for (const redeliver of heldFrames) redeliver();
+    });
+  }
+
+  #acceptHandshake(peerHandshake: HandshakeInfo): void {
     const { from } = this.hello;
-    if (peerHandshake !== undefined && peerHandshake.node !== from)
+    if (peerHandshake.node !== from)
       throw new Malformed(`the handshake from ${from} names another node`);
-    const reason = this.#handshakes.receiveHandshake(from, peerHandshake);
-    this.#isHandshakeRejected = reason !== undefined;
-    if (reason !== undefined) throw new Malformed(reason);
-    this.#hasHandshake = true;
+    const reason = this.#handshakes.receiveHandshake(peerHandshake);
+    if (reason !== undefined) this.#reject(reason);
     const { terms: ownHandshake } = this.#handshakes;
-    if (peerHandshake === undefined) return;
     this.#leaseShorteningMs = ownHandshake.leaseMs - effectiveLeaseMs(ownHandshake, peerHandshake);
     this.#trustsTruncationFloor = peerHandshake.archives || !ownHandshake.archives;
   }
@@ -133,5 +167,5 @@ export function acceptConnection(
     link.send(answer.take());
     link.close();
   }
-  return new InboundConnection(hello, isRejected, handshakes);
+  return new InboundConnection(hello, isRejected, link, handshakes);
 }

@@ -6,17 +6,14 @@
  *
  * Invariants:
  * - A connection is closed even if it was cut before its first echo.
- * - The timeout for an earlier version, which never echoes, grows with each reconnection.
+ * - While a peer does not echo, the timeout grows with each reconnection.
  * - The timeout counts heartbeats rather than time, so a process that was paused does not blame its
  *   peers.
  */
 import { ByteWriter } from '../../../platform/bytes.ts';
 import { writeMessage } from '../../replica/messageCodec.ts';
 
-/**
- * A reserved group number, under which heartbeats are sent. Earlier versions ignore messages for
- * it.
- */
+/** A reserved group number, under which heartbeats are sent. */
 const heartbeatGroup = 2 ** 32 + 3;
 const encodedHeartbeat = encodeHeartbeat();
 

@@ -25,6 +25,8 @@ export interface LinksOptions {
   readonly wire: Wire;
   readonly clock: Clock;
   readonly trace?: RegionTrace;
+  /** Fetches a peer's `/health` page. */
+  readonly fetchHealth: (http: Address) => Promise<unknown>;
   /** Called once for each peer whose config or data is incompatible. */
   readonly onPeerRejected?: (why: string) => void;
   /**

@@ -322,7 +322,7 @@ export class Peers {
     return [...this.#peers].filter(([, peer]) => peer.isResponsive).map(([id]) => id);
   }
 
-  /** The peers that do not echo heartbeats, including those of versions that never do. */
+  /** The peers that do not echo heartbeats. */
   get unreachable(): readonly string[] {
     return [...this.#peers].filter(([, peer]) => peer.isUnreachable).map(([id]) => id);
   }

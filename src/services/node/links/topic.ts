@@ -1,6 +1,6 @@
 /**
  * Messages between nodes that belong to no group. Each is sent as JSON in the `from` field of a
- * `question` message, under a reserved group number, so earlier versions ignore it.
+ * `question` message, under a reserved group number.
  */
 import type { z } from 'zod/v3';
 import type { GroupMessage } from '../../replica/messageCodec.ts';

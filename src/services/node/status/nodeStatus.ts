@@ -11,6 +11,8 @@ import type { NodeHealth } from './nodeHealth.ts';
 import { configuredGroupsMax } from '../../../storage/placement.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
 import { fetchPage } from '../../region/fetchPage.ts';
+import { program } from '../../region/formats.ts';
+import { programOf } from '../../region/releases.ts';
 import { groupFromMembers } from '../../region/replicaNames.ts';
 import type { StateWithoutLeases } from '../../replica/deferredLeases.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -41,10 +43,7 @@ export interface GroupStatus {
    * waits to become a member, this shows how far it has copied the log.
    */
   readonly copied: number;
-  /**
-   * The number of snapshot chunks received so far. `copied` is 0 until all have arrived. Earlier
-   * versions omit this.
-   */
+  /** The number of snapshot chunks received so far. `copied` is 0 until all have arrived. */
   readonly pieces?: number;
   /** Why the last snapshot failed to arrive, while the replica waits to become a member. */
   readonly copyFailure?: string;
@@ -52,8 +51,8 @@ export interface GroupStatus {
   readonly round: number;
   /** The length of the log, including truncated slots. */
   readonly log: number;
-  /** The ballot of the leader that this log came from. Earlier versions omit this. */
-  readonly logBallot?: Ballot;
+  /** The ballot of the leader that this log came from. */
+  readonly logBallot: Ballot;
   /** The number of slots truncated from the start of the log. */
   readonly base: number;
   /** The commit index. */
@@ -68,23 +67,20 @@ export interface NodeStatus {
   readonly node: string;
   readonly zone: string;
   readonly region: string;
-  /** The role with which the node was started. Earlier versions omit this. */
+  /** Undefined if the node reports none, even at `/health`. */
+  readonly version?: string | undefined;
+  /** The role with which the node was started. */
   readonly role?: 'storage' | 'log';
   /** The mode of the write-ahead log, which is `readOnly` while the disk is full. */
   readonly mode: LogMode;
   /** The IDs of the nodes to which this node is connected. */
   readonly peers: readonly string[];
-  /**
-   * The nodes that do not answer this node's heartbeats. Earlier versions omit this, and also their
-   * groups' `silent` and `stalled`.
-   */
+  /** The nodes that do not answer this node's heartbeats. */
   readonly unreachable?: readonly string[];
   /** Absent while fsyncs are quick. */
   readonly diskSpeed?: 'slow' | 'hung';
   readonly groups: readonly GroupStatus[];
-  /**
-   * The node's problems: see src/services/node/status/nodeHealth.ts. Earlier versions omit this.
-   */
+  /** The node's problems: see src/services/node/status/nodeHealth.ts. */
   readonly reasons?: readonly string[];
   /**
    * The settings that the node sends in its handshake, on which all nodes must agree. See
@@ -116,17 +112,9 @@ export interface NodeStatus {
   readonly remains?: readonly number[];
   /**
    * The ID of the node's data directory, from which a new group derives the name of its member on
-   * this node. Earlier versions cannot create groups, and omit this.
+   * this node.
    */
   readonly disk?: string;
-  /** Whether the node supports the `rebuildFromItems` operation. Earlier versions do not. */
-  readonly resumes?: boolean;
-  /** Whether the node supports the `handOver` operation. Earlier versions do not. */
-  readonly handsOver?: boolean;
-  /** Whether a replica without items creates the child of a split. In earlier versions it does not. */
-  readonly splitsFromLog?: boolean;
-  /** Whether a log member can become a storage replica in place. In earlier versions it cannot. */
-  readonly promotes?: boolean;
 }
 
 /** Each replica's last status, and the state that it was computed from. */
@@ -193,7 +181,7 @@ function diskSpeedField({ isDiskHung, slow }: StorageNode): Pick<NodeStatus, 'di
   return slow ? { diskSpeed: 'slow' } : {};
 }
 
-/** The optional operations that this version supports: see the same fields of `NodeStatus`. */
+/** The last release's control plane uses these operations only on a node that announces them. */
 const capabilities = { resumes: true, handsOver: true, splitsFromLog: true, promotes: true };
 
 function rebuildFields(
@@ -226,6 +214,7 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   const remainsField = groupsWithLeftoverData.length > 0 && { remains: groupsWithLeftoverData };
   return {
     ...common,
+    version: program.version,
     role: entry.role,
     unreachable: node.unreachablePeers,
     ...diskSpeedField(node),
@@ -241,6 +230,16 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   };
 }
 
+/** The last release reports its version only at `/health`, and so do the releases before it. */
+export async function fetchNodeStatus(
+  http: Address,
+  fetchJson: (http: Address, path: string) => Promise<unknown>,
+): Promise<NodeStatus> {
+  const status = (await fetchJson(http, '/status')) as NodeStatus;
+  if (status.version !== undefined) return status;
+  return { ...status, version: programOf(await fetchJson(http, '/health'))?.version };
+}
+
 /** Fetches the status of all nodes. The entry of a node that does not respond is undefined. */
 export async function fetchNodeStatuses(
   { nodes }: RegionConfig,
@@ -248,12 +247,7 @@ export async function fetchNodeStatuses(
   fetchJson = (http: Address, path: string): Promise<unknown> => fetchPage(http, path, { keys }),
 ): Promise<readonly (NodeStatus | undefined)[]> {
   return Promise.all(
-    nodes.map(({ http }) =>
-      fetchJson(http, '/status').then(
-        (page) => page as NodeStatus,
-        () => undefined,
-      ),
-    ),
+    nodes.map(({ http }) => fetchNodeStatus(http, fetchJson).catch(() => undefined)),
   );
 }
 

@@ -1,6 +1,6 @@
 /**
  * Sends evicted entries to the replicas that lack them, one chunk at a time. The messages are those
- * that entries in memory travel in, so the receiver may run any version.
+ * that entries in memory travel in.
  *
  * Invariant: At most one chunk is being read for each node, and none for an unreachable one.
  */

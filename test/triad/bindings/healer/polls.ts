@@ -52,6 +52,7 @@ function groupStatusOf(world: World, node: string, holding: Holding): GroupStatu
     storage: namesOf(world.storage),
     copied,
     round: 1,
+    logBallot: { epoch: 1, round: 1, replica: 'n1-1' },
     log: copied,
     base: 0,
     commit: copied,
@@ -71,8 +72,6 @@ export function statusOf(world: World, node: string): NodeStatus | undefined {
     peers: world.order.filter((peer) => peer !== node && isLinked(world, node, peer)),
     unreachable: world.order.filter((peer) => !isLinked(world, node, peer)),
     groups: holding === 'none' ? [] : [groupStatusOf(world, node, holding)],
-    handsOver: true,
-    promotes: true,
     ...(world.hung.includes(node) && { diskSpeed: 'hung' }),
   };
 }

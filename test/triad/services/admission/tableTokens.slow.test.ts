@@ -26,19 +26,15 @@ class Cluster {
   readonly clock = new SimulatedClock();
   /** The buckets of the running server, or undefined if no server is running. */
   server: TableBuckets | undefined = this.newServer('first');
-  /**
-   * Simulates routers of an older version, which do not report the previous server's bucket level.
-   */
-  hasOldRouters = false;
+  /** Drops the previous server's bucket level from requests, so that only the restart budget limits bursts. */
+  omitsLevels = false;
   readonly routers: readonly TableTokens[];
 
   constructor(rate: TableRate, routers: number) {
     this.routers = Array.from({ length: routers }, (_, i) => {
       const requestTokens = (request: TokenRequest): Promise<TokenResponse | undefined> =>
         Promise.resolve(
-          this.server?.handleRequest(
-            this.hasOldRouters ? { ...request, seen: undefined } : request,
-          ),
+          this.server?.handleRequest(this.omitsLevels ? { ...request, seen: undefined } : request),
         );
       const options = { bucket: 't write', router: `r${i}`, clock: this.clock, requestTokens };
       return new TableTokens(rate, options);
@@ -134,7 +130,7 @@ it(
   { tags: 'full' },
   async () => {
     const cluster = new Cluster({ units: 10, isOnDemand: false }, 1);
-    cluster.hasOldRouters = true;
+    cluster.omitsLevels = true;
     const countAdmittedOfBurst = async (count: number): Promise<number> => {
       const take = async (): Promise<AdmissionResult> => cluster.routers[0]!.take(tokensPerUnit);
       const result = Array.from({ length: count }, take);
@@ -393,15 +389,6 @@ describe('a refund beyond one second of the rate', () => {
     await clock.advance(200);
     const admitted = (await Promise.all(results)).filter((result) => result === 'admitted');
     expect(admitted).toHaveLength(300 - 40 + 7 * 5);
-  });
-
-  it('is not sent to a server of an earlier version, which would grant more', async () => {
-    const { routers, server } = new Cluster(rate, 1);
-    const response = { run: 'first', tokens: payment.paid, units: 1 };
-    const requests = vi.spyOn(server!, 'handleRequest').mockReturnValue(response);
-    await routers[0]!.take(payment.paid);
-    routers[0]!.complete(payment, 0);
-    expect(requests).toHaveBeenCalledOnce();
   });
 
   it.each([

@@ -8,11 +8,12 @@ import { expect, it } from 'vitest';
 import type { RegionStatus } from '../../../../src/services/control/status/regionStatus.ts';
 import type { Survey, SurveyedProcess } from '../../../../src/services/deployment/survey.ts';
 import { upgradePlan } from '../../../../src/services/deployment/upgradePlan.ts';
+import { lastRelease } from '../../../../src/services/region/releases.ts';
 import { persistedFormats } from '../../../../src/services/region/formats.ts';
 
 const [oldProgram, newProgram] = [
-  { version: '1', reads: 3 },
-  { version: '2', reads: 5 },
+  { version: '1.0.0', reads: 3 },
+  { version: '2.0.0', reads: 5 },
 ];
 const ids = ['n1', 'n2', 'n3'];
 
@@ -53,7 +54,7 @@ it('upgrades the nodes first, with leaders last among them, and rolls back the c
     verdict: 'done',
     order: [],
   });
-  expect(upgradePlan(surveyOf(allUpgraded), { reads: 3 }).order).toEqual([
+  expect(upgradePlan(surveyOf(allUpgraded), oldProgram).order).toEqual([
     'control',
     'e',
     'n2',
@@ -63,8 +64,8 @@ it('upgrades the nodes first, with leaders last among them, and rolls back the c
 });
 
 it.each([
-  ['0.1.0', '0.2.0'],
-  ['0.9.0', '0.10.0'],
+  ['1.1.0', '1.2.0'],
+  ['1.9.0', '1.10.0'],
   ['1.0.0-rc.2', '1.0.0-rc.10'],
   ['1.0.0-rc.1', '1.0.0'],
   ['1.0.0+9', '1.0.1-rc.1+1'],
@@ -121,7 +122,7 @@ it('is not done until every process is known to run the new version', () => {
     const withOneSilent = processes.map((surveyed): SurveyedProcess =>
       surveyed.name === name ? { name, role: surveyed.role, state: 'silent' } : surveyed,
     );
-    const plan = upgradePlan({ processes: withOneSilent, status }, { reads: newProgram.reads });
+    const plan = upgradePlan({ processes: withOneSilent, status }, newProgram);
     expect(plan).toMatchObject({ verdict: 'go', next: name });
   }
 });
@@ -143,7 +144,7 @@ it('does not roll back below the format that any node has pinned', () => {
     backTo: 4,
     order: [],
   });
-  expect(upgradePlan(survey, { reads: 4 }).verdict).toBe('go');
+  expect(upgradePlan(survey, { ...oldProgram, reads: 4 }).verdict).toBe('go');
 });
 
 it('assumes that a program without format pins wrote its newest format, if one has run on the folder', () => {
@@ -170,7 +171,7 @@ it('assumes that a program without format pins wrote its newest format, if one h
 
 it('lets a service upgrade, but not roll back, while a node’s machine is off', () => {
   const survey = surveyOf({ n2: { state: 'unknown', reasons: ['no answer'] } });
-  const verdicts = [newProgram, { reads: 2 }].map(
+  const verdicts = [newProgram, { version: '0.9.0', reads: 2 }].map(
     (targetProgram) => upgradePlan(survey, targetProgram, 'control').verdict,
   );
   expect(verdicts).toEqual(['go', 'wait']);
@@ -180,4 +181,39 @@ it('upgrades a node that the others reject because of its version', () => {
   const refusingNode = { ...newProgram, state: 'unready', inUse: 5, pinned: 5 } as const;
   const survey = surveyOf({ n1: refusingNode, n2: refusingNode });
   expect(upgradePlan(survey, newProgram)).toMatchObject({ verdict: 'go', next: 'n3' });
+});
+
+const remedy = `Upgrade every process to ${lastRelease.version} first, or stop them all and then start this version.`;
+
+it.each(['n2', 'e', 'control'])(
+  'refuses while %s runs a version before the last release',
+  (name) => {
+    expect(upgradePlan(surveyOf({ [name]: { version: '0.5.0' } }), newProgram)).toMatchObject({
+      verdict: 'refused',
+      order: [],
+      reasons: [`${name} runs version 0.5.0, which is older than ${lastRelease.version}`, remedy],
+    });
+  },
+);
+
+it('refuses while a running process reports no version', () => {
+  const { processes, status } = surveyOf();
+  const unnumbered = { name: 'm1', role: 'metadata', state: 'ready' } as const;
+  expect(upgradePlan({ processes: [...processes, unnumbered], status }, newProgram)).toMatchObject({
+    verdict: 'refused',
+    reasons: [expect.stringContaining('m1 runs a version that reports no number'), remedy],
+  });
+});
+
+it('upgrades from the last release', () => {
+  const survey = surveyOf({ n2: { version: lastRelease.version } });
+  expect(upgradePlan(survey, newProgram).verdict).toBe('go');
+});
+
+it('starts the stopped nodes of any release, once no older service runs', () => {
+  const stopped = { state: 'stopped', version: '0.3.0' } as const;
+  const nodes = { n1: stopped, n2: stopped, n3: stopped };
+  expect(upgradePlan(surveyOf(nodes), newProgram).verdict).toBe('stopped');
+  const withOlderEndpoint = surveyOf({ ...nodes, e: { version: '0.3.0' } });
+  expect(upgradePlan(withOlderEndpoint, newProgram).verdict).toBe('refused');
 });

@@ -65,6 +65,7 @@ it('a follower accepts no more entries than its log can queue, and catches up wh
       StorageNode.start({
         ...{ region, node, disk: node === 'n3' ? disk : memoryDisk(), fresh: true },
         ...{ itemsFolder: undefined, wire: realWire, clock: realClock },
+        fetchHealth: () => Promise.reject(new Error('every handshake has a version')),
         onFatalError: (error) => void fatalErrors.push(error),
       }),
     ),

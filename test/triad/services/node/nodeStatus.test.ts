@@ -23,6 +23,7 @@ const group: GroupStatus = {
   storage: ['n1-1', 'n2-1', 'n3-1'],
   copied: 3,
   round: 2,
+  logBallot: { epoch: 1, round: 1, replica: 'n1-1' },
   log: 3,
   base: 0,
   commit: 3,

@@ -240,6 +240,7 @@ export class SteppedRegion {
       wire: this.#network.wireOf(node),
       clock: this.#time.clockOf(node),
       wallMs: this.#time.wallMs,
+      fetchHealth: () => Promise.reject(new Error('every handshake has a version')),
       onFatalError: (error) => {
         throw error;
       },

@@ -7,7 +7,7 @@ import type { Server } from 'node:net';
 import { createServer as createHttpServer } from 'node:http';
 import { once } from 'node:events';
 import pino from 'pino';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   connect,
   GroupGone,
@@ -16,7 +16,6 @@ import {
   WrongRegion,
 } from '../../../../src/services/requests/client.ts';
 import type { NodeAddress } from '../../../../src/services/requests/client.ts';
-import { NodeLink } from '../../../../src/services/requests/nodeLink.ts';
 import { freePorts } from '../../../../src/services/local/freePorts.ts';
 import { startNode } from '../../../../src/services/node/nodeProcess.ts';
 import type { NodeProcess } from '../../../../src/services/node/nodeProcess.ts';
@@ -83,19 +82,6 @@ describe('a client', () => {
     await expect(response).rejects.toThrow(GroupGone);
     expect(client.nodes).toEqual(['n1', 'n2', 'n3']);
     client.close();
-  });
-
-  it('sends the released option toll as a charge', async () => {
-    const client = connect(nodes, 1, { region: 'shop', timeoutMs: longTimeoutMs });
-    const ask = vi.spyOn(NodeLink.prototype, 'ask');
-    onTestFinished(() => {
-      ask.mockRestore();
-      client.close();
-    });
-    const toll = { cost: 1, share: 1_000, isHeld: true };
-    await client.ask(1, 'k', { kind: 'item', isEventual: false }, { toll });
-    const [request] = ask.mock.calls.find(([{ op }]) => op.kind === 'item')!;
-    expect(request.charge).toEqual({ cost: 1, share: 1_000, isEnforced: true });
   });
 
   it('configured with the wrong group count gets an error, and neither reads nor writes', async () => {

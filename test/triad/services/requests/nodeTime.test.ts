@@ -25,7 +25,7 @@ it("the client never sets a deadline later than its own, however slow the node's
   expect(afterQuickerResponse.validity(0, 100)).toEqual({ firstAttemptMs: 1_540, untilMs: 1_640 });
   local.nowMs += 50;
   const afterSlowerResponse = new NodeTime(clock, '1100', afterQuickerResponse);
-  expect(afterSlowerResponse.validity(0, 100)?.untilMs).toBeGreaterThan(1_600);
+  expect(afterSlowerResponse.validity(0, 100).untilMs).toBeGreaterThan(1_600);
 });
 
 it('the client shortens deadlines to allow for clock drift, and expires its estimate after a minute', () => {
@@ -34,12 +34,7 @@ it('the client shortens deadlines to allow for clock drift, and expires its esti
   expect(time.isFresh).toBe(true);
   local.nowMs = minuteMs;
   expect(time.isFresh).toBe(false);
-  expect(time.validity(0, 100)?.untilMs).toBeLessThan(1_000 + minuteMs + 100);
-});
-
-it("the client sets no deadline if the node's version does not report its time", () => {
-  const { clock } = createClock(0);
-  expect(new NodeTime(clock, null).validity(0, 100)).toBeUndefined();
+  expect(time.validity(0, 100).untilMs).toBeLessThan(1_000 + minuteMs + 100);
 });
 
 it('the client rounds deadlines to whole milliseconds if it has a fractional timeout', () => {

@@ -252,7 +252,7 @@ describe('a write that is retried', () => {
 
 describe('a client that knows a leader', () => {
   const ok = { status: 'ok', value: null, leader: '' } as const;
-  const clockResponse = { status: 'noGroup', value: null, leader: '' } as const;
+  const clockResponse = { status: 'noGroup', value: '0', leader: '' } as const;
 
   async function put(client: Client, limitMs = timeoutMs): Promise<unknown> {
     const outcome = client.put('k', 'v', { timeoutMs: limitMs }).then(
@@ -264,30 +264,14 @@ describe('a client that knows a leader', () => {
     return outcome;
   }
 
-  it('leaves it if it stays busy after it has lost the group, as a node of 0.5.0 does', async () => {
-    let leader = 0;
-    const client = createClient(3, (port, { group }) => {
-      if (group === timeGroup) return clockResponse;
-      if (port === leader) return ok;
-      if (port === 0) return { status: 'busy', value: null, leader: '' };
-      return { status: 'notLeader', value: null, leader: `n${leader}` };
+  it('sends no write to a node that reports no time, because it could set no deadline', async () => {
+    const kinds = new Set<string>();
+    const client = createClient(1, (_, { op }) => {
+      kinds.add(op.kind);
+      return { ...clockResponse, value: null };
     });
-    expect(await put(client)).toBe('ok');
-    leader = 2;
-    expect(await put(client)).toBe('ok');
-  });
-
-  it('asks the followers only once a second while it is busy', async () => {
-    let redirectCount = 0;
-    const client = createClient(3, (port, { group }) => {
-      if (group === timeGroup) return clockResponse;
-      if (port === 0) return { status: 'busy', value: null, leader: '' };
-      redirectCount += 1;
-      return { status: 'notLeader', value: null, leader: 'n0' };
-    });
-    expect(await put(client, 3_000)).toBeInstanceOf(Unavailable);
-    // The first search, and both followers in each second.
-    expect(redirectCount).toBeLessThanOrEqual(1 + 2 * 3);
+    expect(String(await put(client))).toContain('it does not report its time: upgrade it');
+    expect([...kinds]).toEqual(['get']);
   });
 
   it('sends no write to a follower because it is busy', async () => {

@@ -7,7 +7,12 @@ import pino from 'pino';
 import { describe, expect, it } from 'vitest';
 import { failedAfterMs, Healer } from '../../../../../src/services/control/healing/healer.ts';
 import type { RegionConfig } from '../../../../../src/services/region/regionConfig.ts';
-import type { GroupStatus } from '../../../../../src/services/node/status/nodeStatus.ts';
+import { program } from '../../../../../src/services/region/formats.ts';
+import { lastRelease } from '../../../../../src/services/region/releases.ts';
+import type {
+  GroupStatus,
+  NodeStatus,
+} from '../../../../../src/services/node/status/nodeStatus.ts';
 import type { Clock } from '../../../../../src/platform/clock.ts';
 import type { Address, Wire } from '../../../../../src/platform/wire.ts';
 
@@ -44,20 +49,31 @@ const region: RegionConfig = {
   inMemory: false,
 };
 
-function statusOf(id: string): { node: string; mode: string; groups: readonly GroupStatus[] } {
+function statusOf(
+  id: string,
+  silent: readonly string[],
+): Pick<NodeStatus, 'node' | 'version' | 'mode' | 'groups'> {
   const isLeader = id === 'n1';
   const membership = { leader: 'n1-1', epoch: 1, members, storage: members };
-  const position = { copied: 9, base: 0, round: 1, log: 9, commit: 9 };
+  const position = {
+    copied: 9,
+    base: 0,
+    round: 1,
+    logBallot: { epoch: 1, round: 1, replica: 'n1-1' },
+    log: 9,
+    commit: 9,
+  };
   const status: GroupStatus = {
     group: 1,
     replica: `${id}-1`,
     role: 'storage',
     phase: isLeader ? 'leader' : 'follower',
     serving: isLeader,
+    ...(isLeader && { silent }),
     ...membership,
     ...position,
   };
-  return { node: id, mode: 'up', groups: id === 'l1' ? [] : [status] };
+  return { node: id, version: program.version, mode: 'up', groups: id === 'l1' ? [] : [status] };
 }
 
 /**
@@ -68,9 +84,9 @@ const timeoutMs = 2_000;
 
 /**
  * Simulates a region whose third node responds until it is killed. `requests` records which nodes
- * the healer sent changes to, and when.
+ * the healer sent changes to, and when. With `versionOfN2`, that node has a version only at `/health`.
  */
-function startHealerWithFakeRegion({ hasPower = true } = {}) {
+function startHealerWithFakeRegion({ hasPower = true, versionOfN2 = '' } = {}) {
   let nowMs = 0;
   let isKilled = false;
   let slowUntilMs = 0;
@@ -123,7 +139,12 @@ function startHealerWithFakeRegion({ hasPower = true } = {}) {
     const id = nodeIds[port - 11]!;
     if (path === '/status' && id === 'n1') polls += 1;
     if (isKilled && id === 'n3') return failRequest();
-    const page = path === '/health' ? { run: id } : statusOf(id);
+    const status = statusOf(id, isKilled ? ['n3-1'] : []);
+    if (id === 'n2' && versionOfN2 !== '') {
+      const health = { run: id, program: { version: versionOfN2 } };
+      return Promise.resolve(path === '/health' ? health : { ...status, version: undefined });
+    }
+    const page = path === '/health' ? { run: id } : status;
     return id === 'n3' && nowMs < slowUntilMs ? respondLate(page) : Promise.resolve(page);
   };
   const logger = pino({ level: 'silent' });
@@ -150,6 +171,18 @@ function startHealerWithFakeRegion({ hasPower = true } = {}) {
 }
 
 describe('a healer', () => {
+  it.each([
+    { versionOfN2: lastRelease.version, isHealing: true },
+    { versionOfN2: '0.5.0', isHealing: false },
+  ])('heals beside a node of $versionOfN2: $isHealing', async ({ versionOfN2, isHealing }) => {
+    const { requests, close, kill, advance } = startHealerWithFakeRegion({ versionOfN2 });
+    await advance(1_000);
+    kill();
+    await advance(10_000);
+    close();
+    expect(requests.length > 0).toBe(isHealing);
+  });
+
   // A healthy region is polled every five seconds, but an unresponsive node triggers a poll at
   // once.
   it.each([

@@ -57,6 +57,7 @@ function replica(id: string, overrides: Partial<GroupStatus> = {}): GroupStatus 
     copied: 9,
     base: 0,
     round: 1,
+    logBallot: { epoch: 1, round: 1, replica: 'n1-1' },
     log: 9,
     commit: 9,
     ...overrides,
@@ -86,6 +87,9 @@ function planHealing(
     readonly nodesLowOnSpace?: readonly string[];
   } = {},
 ): unknown {
+  const isDown = (member: string): boolean => typeof statuses[member.split('-')[0]!] === 'number';
+  const withSilent = (status: GroupStatus): GroupStatus =>
+    status.serving ? { ...status, silent: status.members.filter(isDown) } : status;
   const polledNodes = new Map<string, PolledNode>(
     regionConfig.nodes.map(({ id, zone }) => {
       const groups = statuses[id] ?? [];
@@ -96,9 +100,7 @@ function planHealing(
       const common = { node: id, zone, region: 'local', mode, peers: [] };
       const status = {
         ...common,
-        // The node named `earlier` runs an older version, which cannot resume from an old replica.
-        resumes: id !== 'earlier',
-        groups,
+        groups: groups.map(withSilent),
         damaged,
         doubtful,
         remains: nodesWithRemains.includes(id) ? [1] : [],
@@ -467,16 +469,6 @@ describe('a group with a log replica', () => {
       expect(describeRequests(planHealing(statuses, { nodesInDoubt: ['n2'] }))).toEqual([
         'retire n2',
       ]);
-    });
-
-    it('does not ask an earlier version to resume', () => {
-      const regionConfig = { ...region, nodes: nodes.with(1, { ...nodes[1]!, id: 'earlier' }) };
-      const oldVersionReplica = replica('earlier-1', { members: ['n1-1', 'earlier-1', 'n3-1'] });
-      expect(
-        describeRequests(
-          planHealing({ n1, earlier: [oldVersionReplica], n3, l1 }, { regionConfig }),
-        ),
-      ).toEqual(['retire earlier']);
     });
 
     it('does not resume if a forced recovery may have discarded the old replica’s entries', () => {

@@ -36,7 +36,7 @@ class Region {
     });
     const peers = ids.filter((other) => other !== id);
     const common = { node: id, zone: id, region: 'local', mode: 'up' } as const;
-    const status = { ...common, peers, groups, reasons: [], handsOver: true };
+    const status = { ...common, peers, groups, reasons: [] };
     return { entry: { id, zone: id, role: 'storage', address, http: address }, status, run: 1 };
   }
 
@@ -88,7 +88,6 @@ describe('leader balancing', () => {
     ['has a health problem', n3Reports({ reasons: ['its disk is almost full'] })],
     ['is read-only', n3Reports({ mode: 'readOnly' })],
     ['cannot reach a member', n3Reports({ peers: ['n1'] })],
-    ['runs an earlier version', n3Reports({ handsOver: false })],
     ['is leaving', overrideN3(({ entry }) => ({ entry: { ...entry, leaving: true } }))],
     // `run` identifies the node's process, so a new object at every poll looks like a restart.
     ['keeps restarting', overrideN3(() => ({ run: {} }))],

@@ -42,6 +42,7 @@ function node(id: string, groupNumbers: readonly number[], disk = 'a'): NodeStat
     storage: members,
     copied: 9,
     round: 1,
+    logBallot: { epoch: 1, round: 1, replica: 'n1-1' },
     log: 9,
     base: 0,
     commit: 9,

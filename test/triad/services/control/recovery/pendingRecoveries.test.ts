@@ -42,6 +42,7 @@ function node(
     storage: members,
     copied: 5,
     round: 1,
+    logBallot: { epoch: 1, round: 1, replica: 'n1-1' },
     log: 5,
     base: 0,
     commit: 5,
@@ -108,11 +109,6 @@ it.each([
     'that is longer, if both have the same leader',
     { log: 6, ...logFromRound(2) },
     { log: 7, commit: 4, ...logFromRound(2) },
-  ],
-  [
-    'with more chosen slots, if one reports no ballot',
-    { log: 9, ...logFromRound(1) },
-    { log: 6, commit: 6 },
   ],
 ])('recovery continues from the log %s', (_, worseLog, betterLog) => {
   const survivors = [worseLog, betterLog].map((log, i) => {

@@ -1,21 +1,20 @@
 /** Tests when groups may split. test/triad/api/splits.slow.test.ts tests the splits themselves. */
 import { expect, it } from 'vitest';
 import { splitBlocker } from '../../../../../src/services/control/splits/splitter.ts';
-import type { NodeStatus } from '../../../../../src/services/node/status/nodeStatus.ts';
+import { lastRelease } from '../../../../../src/services/region/releases.ts';
 
-/** A node's `terms` are the capabilities that it announces in its handshake. */
-const handshake = { splits: true } as NonNullable<NodeStatus['terms']>;
-const upNode = { node: 'n1', mode: 'up', terms: handshake } as const;
+const upNode = { node: 'n1', mode: 'up', version: lastRelease.version } as const;
 
-it('splits no group while a node does not support splits or has a damaged log', () => {
+it('splits groups while the nodes that respond are up', () => {
   expect(splitBlocker([upNode, undefined, { ...upNode, node: 'n2' }])).toBeUndefined();
-  expect(splitBlocker([upNode, { node: 'n2', mode: 'up' }])).toContain('n2 cannot split groups');
-  const damaged = { ...upNode, node: 'n3', mode: 'quarantined' } as const;
-  expect(splitBlocker([upNode, damaged])).toContain('the log of n3 is damaged');
 });
 
-it('splits during a rebuild, unless that node runs a version that would skip the split', () => {
-  const rebuilding = { ...upNode, rebuilding: [1] };
-  expect(splitBlocker([{ ...rebuilding, splitsFromLog: true }])).toBeUndefined();
-  expect(splitBlocker([rebuilding])).toContain('items are being rebuilt on n1');
+it('splits no group while a node is older than the last release', () => {
+  const older = { ...upNode, node: 'n2', version: '0.5.0' };
+  expect(splitBlocker([upNode, older])).toContain('n2 runs version 0.5.0, which is older than');
+});
+
+it('splits no group while a node has a damaged log', () => {
+  const damaged = { ...upNode, node: 'n3', mode: 'quarantined' } as const;
+  expect(splitBlocker([upNode, damaged])).toContain('the log of n3 is damaged');
 });

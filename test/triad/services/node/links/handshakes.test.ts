@@ -30,6 +30,7 @@ async function startNode(node: string, fresh: boolean, overrides = {}, disk = me
   /** The nodes whose links have closed. */
   const disconnected = new Set<string>();
   const handshakes = new Handshakes({
+    fetchHealth: () => Promise.reject(new Error('every handshake has a version')),
     isConnectedFrom: (other) => !disconnected.has(other),
     ...{
       ...common,
@@ -49,7 +50,7 @@ async function deliverHandshake(
   { handshakes: from }: Node,
 ): Promise<void> {
   const { terms } = from;
-  const deliver = (): void => void to.receiveHandshake(terms.node, terms);
+  const deliver = (): void => void to.receiveHandshake(terms);
   if (to.mustDefer(terms)) to.defer(deliver);
   else deliver();
   // Wait until the receiver has persisted what it learned.
@@ -94,7 +95,8 @@ describe('nodes that exchange handshakes', () => {
       Promise.all(nodes.map(async ({ disk }) => (await readIdentity(disk))?.formats?.pinned));
     await deliverHandshake(n1, n2);
     expect(reason()).toContain('once every node has pinned it: start n3');
-    n1.handshakes.receiveHandshake('n3', undefined);
+    const formats = { reads: 3, pinned: 0, inUse: 0 };
+    n1.handshakes.receiveHandshake({ ...n3.handshakes.terms, formats });
     expect(reason()).toBe(
       'n3 cannot read the format that transactions need: upgrade to this version',
     );
@@ -153,20 +155,9 @@ describe('nodes that exchange handshakes', () => {
       ...n2.handshakes.terms,
       formats: { reads: 3, pinned: 0, inUse: 0 },
     };
-    expect(n1.handshakes.receiveHandshake('n2', outdatedHandshake)).toContain(
+    expect(n1.handshakes.receiveHandshake(outdatedHandshake)).toContain(
       'is in use, but n2 only reads up to format 3',
     );
-    expect(n1.handshakes.receiveHandshake('n3', undefined)).toContain(
-      'n3 only reads up to format 0',
-    );
-  });
-
-  it('keep using every format that earlier versions among them may have written', async () => {
-    const [n1, n2] = [await startNode('n1', false), await startNode('n2', false)];
-    const { formats: _, ...handshakeWithoutFormats } = n2.handshakes.terms;
-    for (const node of ['n2', 'n3'])
-      n1.handshakes.receiveHandshake(node, { ...handshakeWithoutFormats, node });
-    await expect.poll(() => n1.handshakes.formats.whyNotWritable('streams')).toBeUndefined();
   });
 
   it('announce only one history ID, however many handshakes arrive while it is being written', async () => {
@@ -176,7 +167,7 @@ describe('nodes that exchange handshakes', () => {
       await startNode('n3', false),
     ];
     for (const { handshakes } of [n2, n3, n2, n3]) {
-      n1.handshakes.receiveHandshake(handshakes.terms.node, handshakes.terms);
+      n1.handshakes.receiveHandshake(handshakes.terms);
     }
     await deliverHandshake(n1, n2);
     expect(new Set(n1.announcedHistoryIds)).toEqual(new Set([historyOf(n1)]));
@@ -186,7 +177,7 @@ describe('nodes that exchange handshakes', () => {
     const [n1, n2] = [await startNode('n1', true), await startNode('n2', true)];
     const olderRegionNode = await startNode('n3', false);
     const olderRegionHandshake = { ...n1.handshakes.terms, history: newHistoryId() };
-    olderRegionNode.handshakes.receiveHandshake('n1', olderRegionHandshake);
+    olderRegionNode.handshakes.receiveHandshake(olderRegionHandshake);
     await deliverHandshake(olderRegionNode, olderRegionNode);
     await deliverHandshake(n2, olderRegionNode);
     expect([historyOf(n2), n2.handshakes.refusals]).toEqual([
