@@ -1,6 +1,6 @@
 /**
- * Runs two versions in one region, under the self-checking table traffic of a game day (triad's outage
- * drill). The earlier version is built from the Git history.
+ * Runs the last release and the current build in one region, under the self-checking table traffic of a
+ * game day (triad's outage drill).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ import { verify } from '../../src/services/gameday/verification.ts';
 import { Waiter } from '../../src/services/gameday/waiter.ts';
 import { realClock } from '../../src/platform/clock.ts';
 import { ids } from '../triad/services/region/threeNodes.ts';
-import { isAvailable, programOf, currentBuild, lastRelease, lastWithoutPins } from './programs.ts';
+import { currentBuild, hasLastRelease, lastRelease, programOf } from './programs.ts';
 import { allAssignments, allSteps, rollingRestart } from './rolling.ts';
 import type { RollingRestartOptions } from './rolling.ts';
 import { isLong } from '../tier.ts';
@@ -29,10 +29,6 @@ function temporaryFolder(): string {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   return folder;
 }
-
-/** The current launcher passes the endpoint a flag that earlier versions reject. */
-const withoutNewFlags =
-  "--import=data:text/javascript,process.argv=process.argv.filter((arg)=>arg!=='--accept-sse')";
 
 interface RegionUnderLoad {
   readonly machines: Machines;
@@ -62,14 +58,12 @@ const trackOpenTransactions =
  * selects the roles that start in the earlier version.
  */
 async function withTableTraffic(
-  earlierVersion: string,
   startsInEarlierVersion: (role: string) => boolean,
   work: (regionUnderLoad: RegionUnderLoad) => Promise<void>,
 ): Promise<void> {
   const { tableRules } = await import('../../src/api/verifyStoredTables.ts');
-  const nodeFlags = earlierVersion === lastWithoutPins ? [withoutNewFlags] : [];
-  const earlier = [process.execPath, ...nodeFlags, await programOf(earlierVersion)] as const;
-  const later = [process.execPath, await programOf(currentBuild)] as const;
+  const earlier = [process.execPath, programOf(lastRelease)] as const;
+  const later = [process.execPath, programOf(currentBuild)] as const;
   const runsLaterVersion = new Map<string, boolean>();
   const [folder, findings, controller] = [temporaryFolder(), new Findings(), new AbortController()];
   const { signal } = controller;
@@ -123,15 +117,11 @@ async function withTableTraffic(
   }
 }
 
-const earlierVersions = [lastWithoutPins, lastRelease];
-const withHistory = it.runIf(earlierVersions.every(isAvailable));
-
-withHistory.for(earlierVersions)(
-  `%s and ${currentBuild} serve tables together without errors or lost writes`,
+it.runIf(hasLastRelease)(
+  'serves tables without errors or lost writes while nodes are upgraded and rolled back',
   { timeout },
-  (earlierVersion) =>
+  () =>
     withTableTraffic(
-      earlierVersion,
       (role) => ids.some((id) => id === role),
       async ({ machines: { region }, tally, restart, waitUntilServed }) => {
         await rollingRestart({
@@ -145,12 +135,11 @@ withHistory.for(earlierVersions)(
     ),
 );
 
-withHistory.for(earlierVersions)(
-  `a whole region upgrades from %s to ${currentBuild} in the documented order, and rolls back`,
+it.runIf(hasLastRelease)(
+  'upgrades a whole region in the documented order, and rolls it back',
   { timeout },
-  (earlierVersion) =>
+  () =>
     withTableTraffic(
-      earlierVersion,
       () => true,
       async ({ machines, tally, restart, waitUntilServed, waitForOpenTransactions }) => {
         const { region, endpoint } = machines;

@@ -11,8 +11,11 @@ import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 
 const nodeSequence = (digits: string): readonly string[] => [...digits].map((digit) => `n${digit}`);
 
-/** The node that switches its version at each step. The sequence visits all eight assignments. */
-export const allAssignments = nodeSequence('1213121');
+/**
+ * The node that switches its version at each step. The sequence visits all eight assignments, and ends
+ * with every node rolled back.
+ */
+export const allAssignments = nodeSequence('12131213');
 /**
  * All 24 possible steps: each node is upgraded and downgraded under each assignment of the other
  * two.

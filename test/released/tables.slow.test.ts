@@ -21,7 +21,7 @@ import type { ProcessRegion } from '../triad/process/processRegion.ts';
 import { unpack } from './unpack.ts';
 import { deferredIf } from '../tier.ts';
 
-const releases = ['8e5fea97', 'e0f6f556', '3d5b59af', '56a2622f'];
+const releases = ['8e5fea97', 'e0f6f556', '3d5b59af', '56a2622f', 'bc2104fab'];
 const TableName = 'orders';
 const waitOptions = { timeout: 120_000, interval: 250 };
 

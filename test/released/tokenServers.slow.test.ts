@@ -11,7 +11,7 @@ import { createEndpointClient, type Call } from '../../src/services/gameday/endp
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { boundFailure } from '../simulation/fleet/fleetChecks.ts';
 import { ids, threeNodes } from '../triad/services/region/threeNodes.ts';
-import { currentBuild, isAvailable, lastRelease, programOf } from './programs.ts';
+import { currentBuild, hasLastRelease, lastRelease, programOf } from './programs.ts';
 
 const host = '127.0.0.1';
 const tables = Array.from({ length: 8 }, (_, i) => ({ name: `table${i}`, rate: 1 }));
@@ -40,7 +40,7 @@ async function createRegion() {
   const run = async (name: string, version: string, command: string, ...flags: string[]) => {
     running.get(name)?.kill();
     await running.get(name);
-    const args = [await programOf(version), command, '--config', config, ...flags];
+    const args = [programOf(version), command, '--config', config, ...flags];
     const env = { TRIAD_LOG: 'silent' };
     running.set(name, execa(process.execPath, args, { env, reject: false }));
   };
@@ -136,8 +136,7 @@ it('keeps the bound through a rolling restart and an added node', { timeout }, a
   expect(load.failures(3, ids.length + 1)).toEqual([]);
 });
 
-// Nodes of that release report no level, so the bound rests on endpoints that stay in use.
-it.runIf(isAvailable(lastRelease))(
+it.runIf(hasLastRelease)(
   `keeps the bound while nodes are upgraded from ${lastRelease} and rolled back, with endpoints of both versions`,
   { timeout, tags: 'full' },
   async () => {
