@@ -10,6 +10,13 @@ export default {
       'ObjectExpression > SpreadElement > ObjectExpression, SpreadElement > ArrayExpression',
       'Spreading a literal has no effect: write its members in place.',
     ),
+    'no-lenient-text': forbid(
+      [
+        "NewExpression[callee.name='TextDecoder']",
+        'CallExpression:matches([callee.name=/^readFile/], [callee.property.name=/^readFile/]) Literal[value=/^utf-?8$/]',
+      ].join(', '),
+      "A lenient decoder merges different strings. Read a user's file through utf8.ts.",
+    ),
     'no-current-date': forbid(
       "NewExpression[callee.name='Date'][arguments.length=0]",
       'A simulation has its own clock: take it from src/platform, or as an argument.',

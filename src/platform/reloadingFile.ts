@@ -6,6 +6,7 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import type { Timer } from './clock.ts';
+import { decodeFile } from './utf8.ts';
 
 /** The interval between checks for changed files. */
 export const filePollMs = 5_000;
@@ -48,7 +49,7 @@ export class ReloadingFile<T> {
   }
 
   #readTexts(): readonly string[] {
-    return this.#paths.map((path) => readFileSync(path, 'utf8'));
+    return this.#paths.map((path) => decodeFile(readFileSync(path), path));
   }
 
   get current(): T {

@@ -1,5 +1,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { isFile } from './isFile.ts';
+import { isGzip } from './gzip.ts';
+import { previewText } from './utf8.ts';
 
 /** Reads at most `bytesMax` bytes from the start of a file. */
 export function readHead(path: string, bytesMax: number): Buffer {
@@ -25,7 +27,6 @@ export function readLine(path: string, line: number, bytesMax = 2 ** 24): string
     end = bytes.indexOf(0x0a, start);
     if (end < 0) end = bytes.length;
   }
-  const isGzipOrUtf16 = bytes[0] === 0x1f || bytes[0]! >= 0xfe;
-  if (end === bytesMax || isGzipOrUtf16) return undefined;
-  return bytes.toString('utf8', start, end).trimEnd() || undefined;
+  if (end === bytesMax || isGzip(bytes)) return undefined;
+  return previewText(bytes.subarray(start, end)).trimEnd() || undefined;
 }

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { hashFiles, hashParts } from '../cache/contentHash.ts';
+import { readText } from '../io/utf8.ts';
 
 /** Beyond this size, hashing may take longer than the check that it could save. */
 const bytesMax = 64 << 20;
@@ -32,7 +33,7 @@ export function readManifestField(
   field: 'main' | 'name' | 'type' | 'version',
 ): string | undefined {
   try {
-    const value = (JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>)[field];
+    const value = (JSON.parse(readText(path)) as Record<string, unknown>)[field];
     return typeof value === 'string' ? value : undefined;
   } catch {
     return undefined;
@@ -121,7 +122,7 @@ function hashPackage(folder: string, files: readonly PackageFile[]): PackageHash
 function dependenciesOf(folder: string): string[] {
   const path = join(folder, 'package.json');
   try {
-    const manifest = JSON.parse(readFileSync(path, 'utf8')) as Record<string, object | undefined>;
+    const manifest = JSON.parse(readText(path)) as Record<string, object | undefined>;
     const fields = ['dependencies', 'optionalDependencies', 'peerDependencies'];
     return fields.flatMap((field) => Object.keys(manifest[field] ?? {}));
   } catch {

@@ -14,7 +14,6 @@
  *
  * So an edit to a tsconfig invalidates cached results, and reloads the explorer.
  */
-import { readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import {
   createFilesMatcher,
@@ -25,7 +24,7 @@ import {
 import { isObject } from '../collections/isObject.ts';
 import { UsageError } from '../errors/usageError.ts';
 import { isFile } from '../io/isFile.ts';
-import { decodeText } from '../io/textEncoding.ts';
+import { NotUtf8Error, readText } from '../io/utf8.ts';
 import { typescript } from './compiler/typescript.ts';
 import { findPackage, readManifestField } from './installedPackages.ts';
 
@@ -37,7 +36,7 @@ export interface Tsconfig {
   readonly files: readonly string[];
   /** With the defaults of the project's TypeScript. Absent after an `error` or a `missingBase`. */
   readonly options?: CompilerOptions;
-  readonly error?: TsconfigError;
+  readonly error?: UsageError;
   /** What it extends, if that file does not exist. */
   readonly missingBase?: string;
   /** The tsconfigs of the projects that it references. */
@@ -60,6 +59,13 @@ export function readTsconfig(path: string): Tsconfig {
   const tsconfig = interpret(path, calls);
   const texts = textsRead(calls);
   const files = [...texts.keys()];
+  if (calls.encodingError !== undefined)
+    return {
+      path,
+      files: [...new Set([path, ...files])],
+      references: [],
+      error: calls.encodingError,
+    };
   // get-tsconfig skips what it cannot parse, which would drop options silently.
   for (const [file, text] of texts) {
     const reason = findSyntaxError(text);
@@ -71,12 +77,20 @@ export function readTsconfig(path: string): Tsconfig {
 
 const fileReadBy = (call: string): string | undefined => /^readFileSync:(.*):utf8$/.exec(call)?.[1];
 
-/** get-tsconfig's cache of calls to the file system. It reads as tsc does, which allows UTF-16 and backslashes. */
+/** get-tsconfig's cache of calls to the file system. Like tsc, it allows backslashes in paths. */
 class FileCalls extends Map<string, string> {
+  /** get-tsconfig replaces the error of a read by one without a reason. */
+  encodingError: NotUtf8Error | undefined;
+
   override get(call: string): string | undefined {
     const file = fileReadBy(call);
-    if (file !== undefined && !this.has(call))
-      this.set(call, decodeText(readFileSync(file)).replaceAll('\\\\', '/'));
+    try {
+      if (file !== undefined && !this.has(call))
+        this.set(call, readText(file).replaceAll('\\\\', '/'));
+    } catch (error) {
+      if (error instanceof NotUtf8Error) this.encodingError = error;
+      throw error;
+    }
     return super.get(call);
   }
 }

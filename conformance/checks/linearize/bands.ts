@@ -3,22 +3,23 @@
  * changes. The file has one JSON object per line, such as `{"from": 120, "to": 180, "label":
  * "partition"}`, in the history's time unit.
  */
-import { readFileSync } from 'node:fs';
 import type { Band } from '../../results/history/timeline.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { NotUtf8Error, readText } from '../../base/io/utf8.ts';
 
 export function readBands(path: string): Band[] {
-  return readText(path)
+  return readFaults(path)
     .split('\n')
     .flatMap((line, index): Band[] =>
       line.trim() === '' ? [] : [parseBand(line, `${path}:${index + 1}`)],
     );
 }
 
-function readText(path: string): string {
+function readFaults(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return readText(path);
   } catch (cause) {
+    if (cause instanceof NotUtf8Error) throw cause;
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new UsageError(
       'no-faults',

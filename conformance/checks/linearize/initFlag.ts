@@ -1,9 +1,9 @@
 /** Parses the arguments of `--init`: `JSON` for every key, `KEY=JSON` for one, or `@FILE` for many. */
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isObject } from '../../base/collections/isObject.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { isJson, withExactNumbers } from '../../base/text/exactJson.ts';
+import { NotUtf8Error, readText } from '../../base/io/utf8.ts';
 import { InitByKey } from './models/initByKey.ts';
 
 export function parseInit(texts: readonly string[], cwd: string): unknown {
@@ -47,8 +47,9 @@ function entriesOfFile(file: string, cwd: string): [string, unknown][] {
   const advice = 'Pass a file with one JSON object that maps keys to their initial values.';
   let values: unknown;
   try {
-    values = parseExactly(readFileSync(resolve(cwd, file), 'utf8'));
+    values = parseExactly(readText(resolve(cwd, file), file));
   } catch (cause) {
+    if (cause instanceof NotUtf8Error) throw cause;
     throw new UsageError('no-init', `--init @${file}: ${(cause as Error).message}`, advice, cause);
   }
   if (isObject(values)) return Object.entries(values);

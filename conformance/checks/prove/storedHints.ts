@@ -2,11 +2,12 @@
 // hint only selects lemmas and solver options, and the solver still checks every query. A stale or
 // damaged file can therefore cost time, but cannot make a false invariant pass.
 
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
+import { NotUtf8Error, readText } from '../../base/io/utf8.ts';
 import type { Attempt, FoundHints, Hints } from './portfolio.ts';
 import { prove, type Proof } from './prove.ts';
 import type { ProofRequest } from './request.ts';
@@ -42,8 +43,9 @@ export function readProofs(path: string): StoredProofs | undefined {
   try {
     const stats = statSync(path);
     if (!stats.isFile() || stats.size > fileBytesMax) return undefined;
-    return new Map(Object.entries(hintsFile.parse(JSON.parse(readFileSync(path, 'utf8'))).proofs));
-  } catch {
+    return new Map(Object.entries(hintsFile.parse(JSON.parse(readText(path))).proofs));
+  } catch (cause) {
+    if (cause instanceof NotUtf8Error) throw cause;
     return undefined;
   }
 }

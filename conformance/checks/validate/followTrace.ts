@@ -25,9 +25,10 @@ import { unreadArguments } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
 import { holdsStates, traceFormat } from '../../project/recording/traceFormat.ts';
-import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
+import { isGzip } from '../../base/io/gzip.ts';
+import { previewText } from '../../base/io/utf8.ts';
 import { createIncrementalValidator, type IncrementalValidator } from './incrementalValidator.ts';
 import { mappingPath } from './readTraces.ts';
 import type { ValidationTarget, ValidateOptions, ValidateOutcome } from './validateTraces.ts';
@@ -166,7 +167,7 @@ class Follower {
         );
       } else {
         if (splitter === undefined) requirePlainLines(chunk, name, this.#options);
-        splitter ??= new LineSplitter(name);
+        splitter ??= new LineSplitter(name, this.#options);
         await this.#checkLines(splitter.lines(chunk));
       }
       if (this.#isStopped) return;
@@ -264,14 +265,11 @@ class Follower {
 }
 
 function requirePlainLines(head: Buffer, name: string, options: FollowOptions): void {
-  const isBinary = detectSpecialEncoding(head) !== undefined || head.subarray(0, 2).includes(0);
-  if (isBinary)
-    throw new UsageError(
-      'follow',
-      `${name} is compressed or not UTF-8`,
-      'Pipe it through zcat or iconv, or validate the file without --follow.',
-    );
-  const format = traceFormat(head.toString('utf8', 0, 4096), {
+  if (isGzip(head)) {
+    const next = 'Pipe it through zcat, or validate the file without --follow.';
+    throw new UsageError('follow', `${name} is compressed`, next);
+  }
+  const format = traceFormat(previewText(head.subarray(0, 4096)), {
     ...options,
     name,
     isFollowed: true,

@@ -31,8 +31,9 @@ import {
   type TraceFormat,
 } from '../../project/recording/traceFormat.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
-import { decodeText, readDecompressed } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { readDecompressed } from '../../base/io/gzip.ts';
+import { decodeText } from '../../base/io/utf8.ts';
 
 export interface LoadedTraces {
   readonly traces: readonly MergedTrace[];
@@ -162,7 +163,7 @@ export function readStateText(path: string, name: string, hash?: Hash): string {
   const bytes = readDecompressed(path, name);
   hash?.update(bytes);
   reserveHeap(heapBytesPerStateByte * bytes.length);
-  return decodeText(bytes);
+  return decodeText(bytes, name);
 }
 
 async function readStateFile(

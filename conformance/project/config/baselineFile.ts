@@ -1,10 +1,11 @@
 /** Reads and writes the file of a project's baseline. */
-import { lstatSync, readFileSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import { z } from 'zod';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
 import { keyOfEntry, type Baseline } from '../../base/verdict/baseline.ts';
+import { NotUtf8Error, readText } from '../../base/io/utf8.ts';
 
 const format = 'bisim.baseline.1';
 
@@ -43,10 +44,11 @@ const fileSchema = z.strictObject({
 export function readBaseline(path: string): Baseline | undefined {
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return undefined;
   try {
-    const text = readFileSync(path, 'utf8').replace(/^\uFEFF/, '');
+    const text = readText(path);
     if (/^(<{7}|={7}|>{7})/m.test(text)) throw new Error('it has merge conflicts');
     return fileSchema.parse(JSON.parse(text));
   } catch (cause) {
+    if (cause instanceof NotUtf8Error) throw cause;
     const reason = cause instanceof z.ZodError ? z.prettifyError(cause) : (cause as Error).message;
     throw new UsageError(
       'bad-baseline',

@@ -6,12 +6,12 @@
  *
  * The comments and defaults of the keys also make the tables of docs/bisim/reference/config.md.
  */
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { tierSchema, withStoredTierKeys } from '../../base/limits/tierSchema.ts';
 import { storedTier } from '../../base/limits/tiers.ts';
 import { specKinds } from '../../base/verdict/specKinds.ts';
+import { NotUtf8Error, readText } from '../../base/io/utf8.ts';
 import { isLaunchPath } from '../../tla/tlc/cfgText.ts';
 
 const cfgFile = z.string().regex(/\.(cfg|tla)$/, {
@@ -313,8 +313,9 @@ export function readMutants(path: string): MutantRow[] {
 export function readManifest<T>(path: string, schema: z.ZodType<T>, advice?: string): T {
   let json: unknown;
   try {
-    json = JSON.parse(readFileSync(path, 'utf8'));
+    json = JSON.parse(readText(path));
   } catch (cause) {
+    if (cause instanceof NotUtf8Error) throw cause;
     const reason = cause instanceof Error ? cause.message : String(cause);
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     const next = isMissing ? 'Create it there, or move it there.' : 'Correct it.';

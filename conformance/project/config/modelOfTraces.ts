@@ -11,8 +11,9 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { nearestConfig } from '../../base/io/configNames.ts';
 import { isFile } from '../../base/io/isFile.ts';
 import { readHead } from '../../base/io/readHead.ts';
-import { decodeText, detectSpecialEncoding, readDecompressed } from '../../base/io/textEncoding.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
+import { isGzip, readDecompressed } from '../../base/io/gzip.ts';
+import { decodeText, NotUtf8Error, rejectUtf16 } from '../../base/io/utf8.ts';
 import { cfgStem } from '../../tla/tlc/cfgText.ts';
 import { projectModels } from './listedModels.ts';
 import { ModelChoiceError } from './modelNames.ts';
@@ -80,18 +81,20 @@ export async function requireModelOfTraces(
   throw refusal('the traces name different models, and a run has only one');
 }
 
-/** The reader of the trace reports whatever is wrong with the file. */
+/** The reader of the trace reports whatever else than its encoding is wrong with the file. */
 function readMetadata(file: string, cwd: string): Metadata | undefined {
   const path = resolve(cwd, file);
   if (!isFile(path)) return undefined;
   try {
     // A program's log may be huge, so it is not read whole.
     const head = readHead(path, headBytes);
-    if (detectSpecialEncoding(head) === undefined && !head.includes('"cfg"')) return undefined;
-    const text = decodeText(readDecompressed(path, file));
+    if (!isGzip(head)) rejectUtf16(head, file);
+    if (!isGzip(head) && !head.includes('"cfg"')) return undefined;
+    const text = decodeText(readDecompressed(path, file), file);
     const isNdjson = /^\s*\{\s*"format"/.test(text);
     return headerSchema.safeParse(JSON.parse(isNdjson ? text.split('\n', 1)[0]! : text)).data;
-  } catch {
+  } catch (cause) {
+    if (cause instanceof NotUtf8Error) throw cause;
     return undefined;
   }
 }

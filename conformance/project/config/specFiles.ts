@@ -7,7 +7,6 @@ import { basename, dirname, extname, join, resolve } from 'node:path';
 import type { Config } from '../../config.ts';
 import { configIn, configNames } from '../../base/io/configNames.ts';
 import { readHead } from '../../base/io/readHead.ts';
-import { detectSpecialEncoding } from '../../base/io/textEncoding.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { communityModules } from '../../tla/tlc/communityModules.ts';
 import {
@@ -20,6 +19,8 @@ import {
 } from '../../tla/tlc/cfgText.ts';
 import { specBytesMax } from '../../tla/modules/readModule.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
+import { isGzip } from '../../base/io/gzip.ts';
+import { rejectUtf16 } from '../../base/io/utf8.ts';
 import { modelsNear } from './listedModels.ts';
 import { findNamedModel, ModelChoiceError, rejectSecondCfg } from './modelNames.ts';
 import { extendingRoot, rootModule } from './rootModule.ts';
@@ -267,7 +268,7 @@ function checkModuleFile(path: string): void {
   const { size } = statSync(path);
   if (size === 0) throw new UsageError('no-module', `${path} is empty`, hint);
   const head = readHead(path, headBytes);
-  checkEncoding(path, head, { allowsUtf16: false });
+  checkEncoding(path, head);
   const lacksModuleHeader = head.includes(0) || !/MODULE/.test(head.toString('latin1'));
   if (size > specBytesMax || lacksModuleHeader) {
     const reason = lacksModuleHeader
@@ -283,29 +284,17 @@ function checkCfgFile(path: string): void {
   // An empty cfg is valid for a module without variables. For other modules, TLC reports what is
   // missing.
   const head = readHead(path, headBytes);
-  checkEncoding(path, head, { allowsUtf16: true });
-  // Zero bytes indicate a binary file, except in UTF-16 text.
-  if (size > cfgBytesMax || (head.includes(0) && !isUtf16(head))) {
+  checkEncoding(path, head);
+  if (size > cfgBytesMax || head.includes(0)) {
     throw new UsageError('no-cfg', `${path} is not a cfg file (${size} bytes)`, hint);
   }
   // This throws if the section is missing.
   if (path.endsWith('.tla')) readCfgText(path);
 }
 
-/** Some editors and PowerShell save text as UTF-16. */
-const isUtf16 = (head: Buffer): boolean => detectSpecialEncoding(head) === 'utf-16';
-
 /** Rejects a file that may be valid, but is compressed or encoded in a way that TLC cannot read. */
-function checkEncoding(
-  path: string,
-  head: Buffer,
-  options: { readonly allowsUtf16: boolean },
-): void {
-  if (detectSpecialEncoding(head) === 'gzip') {
+function checkEncoding(path: string, head: Buffer): void {
+  if (isGzip(head))
     throw new UsageError('packed', `${path} is compressed with gzip`, 'Unpack it first: gunzip.');
-  }
-  if (isUtf16(head) && !options.allowsUtf16) {
-    const hint = 'Save it as UTF-8 in your editor.';
-    throw new UsageError('utf-16', `${path} is saved as UTF-16, which TLC cannot read`, hint);
-  }
+  rejectUtf16(head, path);
 }

@@ -3,11 +3,13 @@
  *
  * Invariant: the user's files are modified only on request, and each is then replaced atomically.
  */
+import { isUtf8 } from 'node:buffer';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { defaultInitValueLine, hasAlgorithm } from '../../tla/modules/pluscal.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomically } from '../../base/io/writeAtomically.ts';
+import { readText } from '../../base/io/utf8.ts';
 import { cfgStem, readCfgText } from '../../tla/tlc/cfgText.ts';
 import { type Spec, modulesWhere, translationOf } from '../../tla/tlc/currentTranslation.ts';
 import type { JarOptions } from '../../tla/tlc/jar.ts';
@@ -49,12 +51,15 @@ function modulesToTranslate(files: SpecFiles): string[] {
 }
 
 async function writeTranslation(path: string, spec: Spec): Promise<void> {
-  const written = await readFile(path, 'utf8');
+  const bytes = await readFile(path);
+  // Latin-1 preserves every byte of a comment that is not UTF-8.
+  const encoding = isUtf8(bytes) ? 'utf8' : 'latin1';
+  const written = bytes.toString(encoding);
   const stored = asciiModule(written);
   const { text } = await translationOf(path, stored, spec);
   const conversion = conversionOf(stored);
   const result = conversion ? withTranslation(written, text, conversion.lineCount) : text;
-  if (result !== written) await writeAtomically(path, result);
+  if (result !== written) await writeAtomically(path, Buffer.from(result, encoding));
 }
 
 /** Translates the spec. `specsWithCfgs` lists that same spec once for each of its cfgs. */
@@ -112,21 +117,14 @@ function lacksDefaultInitValue(cfg: string, translation: string): boolean {
   return /^CONSTANT defaultInitValue/m.test(translation) && !/\bdefaultInitValue\b/.test(cfg);
 }
 
-/**
- * Appends the line to the cfg, as the translator itself does. A UTF-16 cfg is left alone, because
- * the line would corrupt it.
- */
+/** Appends the line to the cfg, as the translator itself does. */
 async function appendLine(path: string, line: string): Promise<void> {
-  const text = await readFile(path);
-  if (text.includes(0)) return;
-  const content = text.toString('utf8');
+  if (!path.endsWith('.tla')) return writeAtomically(path, `${readText(path).trimEnd()}\n${line}`);
   const header = new RegExp(
     String.raw`^-{4,}\s*CONFIG\s+${cfgStem(path).replace(/\W/g, '')}\b.*\r?\n`,
     'm',
   );
-  const isSection = path.endsWith('.tla');
-  await writeAtomically(
-    path,
-    isSection ? content.replace(header, `$&${line}`) : `${content.trimEnd()}\n${line}`,
-  );
+  // Latin-1 preserves every byte.
+  const content = await readFile(path, 'latin1');
+  await writeAtomically(path, Buffer.from(content.replace(header, `$&${line}`), 'latin1'));
 }

@@ -4,6 +4,7 @@ import { dirname, extname, join, resolve } from 'node:path';
 import { readHead } from '../../base/io/readHead.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { previewText } from '../../base/io/utf8.ts';
 import type { Recording } from './recording.ts';
 
 /** Bounds the time spent in each folder. */
@@ -20,7 +21,7 @@ function ifReadable<T>(read: () => T): T | undefined {
 }
 
 function headerOf(path: string): Record<string, unknown> {
-  const [line = ''] = new TextDecoder().decode(readHead(path, headerBytesMax)).split('\n');
+  const [line = ''] = previewText(readHead(path, headerBytesMax)).split('\n');
   const json: unknown = JSON.parse(line);
   return isObject(json) && json['bisim'] === 'trace' ? json : {};
 }

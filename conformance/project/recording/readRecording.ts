@@ -7,11 +7,12 @@
  * - The only lines skipped are those that a crash truncated, and each gets a note.
  */
 import { createReadStream } from 'node:fs';
-import { unpack, UnpackError } from '../../base/io/unpack.ts';
 import { hasHeapFor, noteRetained, parsingBytes } from '../../base/limits/heapLimit.ts';
 import { LineBlockSplitter, linesOfBlock } from '../../base/io/lineRuns.ts';
 import { readHead } from '../../base/io/readHead.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { gunzipChunks, isGzip } from '../../base/io/gzip.ts';
+import { decodeCutLine, decodeText, previewText, rejectUtf16 } from '../../base/io/utf8.ts';
 import { EventReader, eventsMax } from './eventReader.ts';
 import { loadMapping } from './logMapping.ts';
 import { MappedReader } from './mappedReader.ts';
@@ -39,8 +40,8 @@ export async function readRecording(
   options: ReadRecordingOptions,
 ): Promise<Recording> {
   const reader = await createReader(options, await readOpeningText(path, options));
-  const splitter = new LineSplitter(options.name);
-  for await (const bytes of readUtf8Chunks(path, options)) {
+  const splitter = new LineSplitter(options.name, options);
+  for await (const bytes of readChunks(path, options)) {
     options.hash?.update(bytes);
     reader.lines(splitter.lines(bytes));
     noteRetained(heapBytesPerByte * bytes.length);
@@ -85,50 +86,52 @@ export async function createReader(options: ReadRecordingOptions, head = ''): Pr
     : new OtlpRecordReader(mapping, options);
 }
 
-/** Yields the file's text as UTF-8, decompressing gzip and converting UTF-16 if necessary. */
-async function* readUtf8Chunks(
+/** Yields the file's bytes, decompressed if it is gzipped. */
+async function* readChunks(
   path: string,
   { name }: Pick<ReadRecordingOptions, 'name'>,
 ): AsyncIterable<Buffer> {
   const source = createReadStream(path, { highWaterMark: 1 << 18 });
   try {
-    yield* unpack(source, readHead(path, 256), name) ?? (source as AsyncIterable<Buffer>);
-  } catch (error) {
-    if (!(error instanceof UnpackError)) throw error;
-    throw new UsageError('packed', error.summary, `To read it, ${error.remedy}.`, error);
+    yield* isGzip(readHead(path, 2)) ? gunzipChunks(source, name) : source;
   } finally {
     source.destroy();
   }
 }
 
-/** The start of a file's text, decompressed and decoded. */
+/** The start of a file's text, from which to choose its format. */
 export async function readOpeningText(
   path: string,
   options: Pick<ReadRecordingOptions, 'name'>,
 ): Promise<string> {
-  for await (const bytes of readUtf8Chunks(path, options))
-    return new TextDecoder().decode(bytes.subarray(0, 4096));
+  for await (const bytes of readChunks(path, options)) {
+    rejectUtf16(bytes, options.name);
+    return previewText(bytes.subarray(0, 4096));
+  }
   return '';
 }
 
 const lineBytesMax = 16 << 20;
-const decoder = new TextDecoder('utf-8');
 
 /** Splits UTF-8 chunks into lines, holding an incomplete line until its newline arrives. */
 export class LineSplitter {
   readonly #name: string;
   readonly #lineRuns = new LineBlockSplitter();
+  readonly #decodeLine: typeof decodeCutLine;
   #line = 1;
 
-  constructor(name: string) {
+  constructor(name: string, { map }: Pick<ReadRecordingOptions, 'map'>) {
     this.#name = name;
+    // A restarted recorder ends the line that a crash has cut, which is then no JSON. A mapping
+    // could take a Latin-1 letter at the end of a line for a part of a value.
+    this.#decodeLine = map === undefined ? decodeCutLine : decodeText;
   }
 
   /** The lines that `bytes` completes. */
   *lines(bytes: Buffer): Generator<string> {
     for (const run of this.#lineRuns.split(bytes)) {
       for (const line of linesOfBlock(run)) {
-        yield this.#decode(line);
+        yield this.#checked(this.#decodeLine(line, this.#name, this.#line));
         this.#line += 1;
       }
     }
@@ -137,19 +140,18 @@ export class LineSplitter {
 
   /** The text after the last newline, if there is any. */
   get rest(): string | undefined {
-    if (this.#lineRuns.rest.length === 0) return undefined;
-    const text = this.#decode(this.#lineRuns.rest);
+    const { rest } = this.#lineRuns;
+    if (rest.length === 0) return undefined;
+    return this.#checked(decodeCutLine(rest, this.#name, this.#line));
+  }
+
+  #checked(text: string): string {
+    if (!hasHeapFor(parsingBytes(text))) this.#refuse('the heap has room for');
     // A mapping would receive the whole log as one line, and might check only its first event.
-    if (this.#line === 1 && text.includes('\r')) {
+    if (this.#line === 1 && /\r[^\r]/.test(text)) {
       const message = `${this.#name}: lines end with a carriage return alone`;
       throw new UsageError('bad-trace', message, 'Convert the line endings to LF or CRLF.');
     }
-    return text;
-  }
-
-  #decode(bytes: Uint8Array): string {
-    const text = decoder.decode(bytes);
-    if (!hasHeapFor(parsingBytes(text))) this.#refuse('the heap has room for');
     return text.endsWith('\r') ? text.slice(0, -1) : text;
   }
 

@@ -46,6 +46,7 @@ import { failureProblem } from '../../results/replay/failure.ts';
 import { quoting, type Problem } from '../../results/problem.ts';
 import { reasonProblems } from '../../results/replay/concludedReplay.ts';
 import type { Place } from '../../base/errors/diagnostic.ts';
+import { previewText } from '../../base/io/utf8.ts';
 
 interface CoverOptions extends ReplayBindingOptions {
   readonly files: readonly string[];
@@ -196,7 +197,7 @@ function toGraphSettings(options: CoverOptions): GraphSettings {
  */
 function isRecording(path: string): boolean {
   requireFile(path, 'trace', 'Pass recordings, or traces in ITF or NDJSON format.');
-  return startsAsRecording(String(readHead(path, 4096)));
+  return startsAsRecording(previewText(readHead(path, 4096)));
 }
 
 function rejectedTrace(summary: string, place: Place): Problem {

@@ -7,8 +7,9 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { readText } from '../../base/io/utf8.ts';
 import { configSections } from '../modules/fileSections.ts';
-import { decodeText } from '../../base/io/textEncoding.ts';
+import { moduleEncodingError } from '../modules/moduleEncoding.ts';
 import { normalizeCfgWhitespace } from './cfgTokens.ts';
 
 const extension = /\.(?:[cC][fF][gG]|tla|launch)$/;
@@ -28,7 +29,10 @@ export const hasConfigSection = (path: string): boolean =>
   configSections(readFileSync(path, 'utf8')).size > 0;
 
 /** TLC would take a missing section for an empty cfg, and check nothing. */
-function configSection(path: string, text: string): string {
+function configSection(path: string): string {
+  const text = readFileSync(path, 'utf8');
+  const error = moduleEncodingError(text, path);
+  if (error !== undefined) throw error;
   const sections = configSections(text);
   const name = cfgStem(path);
   const section = sections.get(name);
@@ -49,8 +53,7 @@ export function readCfgText(path: string): string {
       `${path} is a model of the Toolbox, but a cfg is needed here`,
       'Convert it: run bisim check with this file and --save-config FILE.cfg.',
     );
-  const text = decodeText(readFileSync(path));
-  return normalizeCfgWhitespace(path.endsWith('.tla') ? configSection(path, text) : text, path);
+  return normalizeCfgWhitespace(path.endsWith('.tla') ? configSection(path) : readText(path), path);
 }
 
 /** A path is a single line that ends in .cfg, .tla or .launch, unless that ends a comment. */

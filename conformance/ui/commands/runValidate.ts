@@ -46,6 +46,7 @@ import {
 } from '../../checks/validate/validateTraces.ts';
 import { originOf } from '../../results/failureOrigin.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
+import { previewText } from '../../base/io/utf8.ts';
 import type { ValidateFlags } from './validate.ts';
 import { rejectionProblem, type RejectionContext } from '../../checks/validate/rejectionProblem.ts';
 import { negativeControlProblems } from '../../checks/validate/verdict.ts';
@@ -184,7 +185,8 @@ async function bindingOfModel(
   cwd: string,
 ): Promise<BindingLocation | undefined> {
   const isOfStates = (name: string): boolean =>
-    isFile(name) && holdsStates(traceFormat(String(readHead(name, 4096)), { name, map, format }));
+    isFile(name) &&
+    holdsStates(traceFormat(previewText(readHead(name, 4096)), { name, map, format }));
   if (silent !== undefined || format === 'states') return undefined;
   if (traces.every((file) => isOfStates(resolve(cwd, file)))) return undefined;
   const listed = await modelOfCfg(cfg);

@@ -2,7 +2,7 @@
  * Implements the `toBeBehaviorOf` matcher, which accepts an array of steps, a `Trace`, or a trace
  * file (ITF or NDJSON).
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { readItf, withoutStaleNames } from '../../tla/graph/traces/itf.ts';
 import { readNdjsonTrace } from '../../tla/graph/traces/ndjsonTrace.ts';
@@ -24,6 +24,7 @@ import { sameValue } from '../../checks/linearize/interner.ts';
 import { gap, type Findings } from '../../base/verdict/findings.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
+import { readText } from '../../base/io/utf8.ts';
 import { testFile } from './testFile.ts';
 import { graphRejectionLines } from '../../report/text/rejectionText.ts';
 
@@ -171,7 +172,7 @@ function readTrace(path: string, { variables, parameterNames }: GraphSystem): Na
     existsSync(candidate),
   );
   if (file === undefined) throw new ConformanceError(`trace file not found: ${path}`);
-  const text = readFileSync(file, 'utf8');
+  const text = readText(file, path);
   const options = { file: path, variables, parameterNames };
   return /\.(nd)?jsonl?$/.test(path) && !path.endsWith('.json')
     ? readNdjsonTrace(text, options)

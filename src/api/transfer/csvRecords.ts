@@ -53,7 +53,6 @@ function findHeaderProblem(header: readonly string[], keys: readonly string[]): 
   const similarName = header.find((name) => name.trim().toLowerCase() === key.toLowerCase());
   if (similarName !== undefined)
     return `${problem}; names must match exactly, so rename ${quoted(similarName)}`;
-  if (header.some((name) => name.includes('\0'))) return `${problem}; save the file as UTF-8`;
   const suggestedDelimiter = header.length === 1 ? delimiterFor(header[0]!, keys) : undefined;
   if (suggestedDelimiter !== undefined)
     return `${problem}; set Delimiter to ${quoted(suggestedDelimiter)}`;

@@ -2,9 +2,9 @@
  * Turns the bytes of an input file into numbered lines, in bounded memory. Lines may end in LF,
  * CRLF or CR. Each is decoded separately, so an invalid byte affects only one line.
  */
-import { isUtf8 } from 'node:buffer';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { utf8TextOf } from '../../platform/utf8.ts';
 
 export interface Line {
   /** Starts at 1. */
@@ -26,60 +26,31 @@ export class UnreadableFileError extends Error {
   }
 }
 
-export const notUtf8Message = 'it is not valid UTF-8; save the file as UTF-8';
+export const notUtf8Message = 'it is not UTF-8 text; save the file as UTF-8';
 
 const pieceBytes = 64 << 10;
-const signatureBytes = 4;
-/** The error for each unsupported format, by its file signature in hexadecimal. */
-const unsupportedFormats = Object.entries({
-  '1f8b': 'it is compressed with gzip; set InputCompressionType to GZIP and compress it only once',
-  '504b0304': 'it is a ZIP archive or a workbook; unpack it, or save it as CSV',
-  '28b52ffd': 'it is compressed with Zstandard, which is not supported',
-  d0cf11e0: 'it is a workbook; save it as CSV',
-});
-const utf16Marks = new Map([
-  ['fffe', 'utf-16le'],
-  ['feff', 'utf-16be'],
-]);
 
 type Bytes = AsyncIterable<Uint8Array>;
 
-/** The first piece is long enough to show the file's signature, unless the file is shorter. */
-async function* piecesOf(bytes: Bytes): AsyncGenerator<Buffer> {
-  let head: Buffer | undefined = Buffer.alloc(0);
-  for await (const chunk of bytes) {
-    const all: Buffer = Buffer.concat(head === undefined ? [chunk] : [head, chunk]);
-    head = head !== undefined && all.length < signatureBytes ? all : undefined;
-    if (head !== undefined) continue;
-    for (let at = 0; at < all.length; at += pieceBytes) yield all.subarray(at, at + pieceBytes);
+/** Each piece has one character for each byte. */
+async function* piecesOf(bytes: Bytes): AsyncGenerator<string> {
+  for await (const { buffer, byteOffset, length } of bytes) {
+    const chunk = Buffer.from(buffer, byteOffset, length);
+    for (let at = 0; at < length; at += pieceBytes)
+      yield chunk.toString('latin1', at, at + pieceBytes);
   }
-  if (head !== undefined) yield head;
 }
 
-/** Converts UTF-16, drops a byte order mark, and rejects files that are not text. */
-async function* utf8Of(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let isFirst = true;
-  for await (let piece of pieces) {
-    if (isFirst) {
-      const signature = piece.toString('hex', 0, signatureBytes);
-      const unsupported = unsupportedFormats.find(([magic]) => signature.startsWith(magic));
-      if (unsupported !== undefined) throw new UnreadableFileError(unsupported[1]);
-      const encoding = utf16Marks.get(signature.slice(0, 4));
-      if (encoding !== undefined) decoder = new TextDecoder(encoding, { fatal: true });
-      if (signature.startsWith('efbbbf')) piece = piece.subarray(3);
-      isFirst = false;
-    }
-    yield decoder === undefined ? piece : Buffer.from(decoder.decode(piece, { stream: true }));
-  }
-  decoder?.decode();
-}
-
-/** `raw` has one character for each byte. */
+/** `raw` has one character for each byte. If the first line is not text, the file is not. */
 function lineOf(number: number, raw: string, lineBreak: string): Line {
-  if (!/[\x80-\xff]/.test(raw)) return { number, text: raw, lineBreak, isUtf8: true };
-  const bytes = Buffer.from(raw, 'latin1');
-  return { number, text: bytes.toString(), lineBreak, isUtf8: isUtf8(bytes) };
+  const isFirst = number === 1;
+  const isAscii = !isFirst && !/[\x80-\xff]/.test(raw);
+  const text = isAscii ? raw : utf8TextOf(Buffer.from(raw, 'latin1'), isFirst);
+  if (text === undefined && isFirst) {
+    const message = `${notUtf8Message}, or set InputCompressionType to GZIP if it is gzipped`;
+    throw new UnreadableFileError(message, number);
+  }
+  return { number, text: text ?? raw, lineBreak, isUtf8: text !== undefined };
 }
 
 /** Yields the lines that each piece of the file completes. */
@@ -93,8 +64,8 @@ export async function* linesOf(
     ? pipeline(Readable.from(bytes, { objectMode: false }), createGunzip(), () => undefined)
     : bytes;
   let [partialLine, pendingCr, number] = ['', '', 0];
-  for await (const piece of utf8Of(piecesOf(uncompressed))) {
-    const text = pendingCr + piece.toString('latin1');
+  for await (const piece of piecesOf(uncompressed)) {
+    const text = pendingCr + piece;
     // A final CR may be half of a CRLF.
     pendingCr = text.endsWith('\r') ? '\r' : '';
     const parts = text.slice(0, text.length - pendingCr.length).split(/(\r\n|\r|\n)/);

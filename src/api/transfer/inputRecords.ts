@@ -30,7 +30,7 @@ const faultLengthMax = 500;
 
 const isUnreadable = (error: unknown): error is Error =>
   error instanceof UnreadableFileError ||
-  /^(Z_|CSV_|ERR_ENCODING_)/.test(String((error as { code?: unknown }).code));
+  /^(Z_|CSV_)/.test(String((error as { code?: unknown }).code));
 
 function jsonRecord({ number: line, text, isUtf8 }: Line): InputRecord {
   if (!isUtf8) return { line, length: 0, fault: notUtf8Message };

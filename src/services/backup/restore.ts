@@ -13,6 +13,7 @@ import { directoryStore } from '../../storage/archive/directoryStore.ts';
 import { newHistoryId, readIdentity, writeIdentity } from '../../storage/identity.ts';
 import { replaceFile } from '../../storage/wholeFile.ts';
 import { realDisk } from '../../platform/disk.ts';
+import { decodeFile } from '../../platform/utf8.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
 import { BadConfig, readRegion } from '../region/regionConfig.ts';
 import type { ArchiveConfig, GroupConfig, RegionConfig } from '../region/regionConfig.ts';
@@ -25,12 +26,12 @@ import { replaceLeavingMembers } from './leavingMembers.ts';
 
 export async function restore({ data, backup }: BackupFolders): Promise<BackupResult> {
   const region = await readRegion(regionFile(backup));
-  const config = await readFile(regionFile(backup), 'utf8');
+  const config = await readFile(regionFile(backup));
   const parts = new Map<string, PartManifest>();
   for (const name of [...region.nodes.map(({ id }) => id), archivePart]) {
     const part = await readPart(backup, name);
     if (part === undefined) continue;
-    if (part.config !== digestOf(config)) {
+    if (part.config !== digestOf(config.toString())) {
       throw new BackupDamaged(
         `${backup}: ${manifestName(name)} belongs to a different region.json`,
       );
@@ -84,7 +85,7 @@ async function writeRegion(
     if (identity !== undefined) await writeIdentity(disk, { ...identity, history });
   }
   const { archive: sourceArchive, ...rest } = JSON.parse(
-    await readFile(regionFile(backup), 'utf8'),
+    decodeFile(await readFile(regionFile(backup)), regionFile(backup)),
   ) as RegionConfig;
   const archive = sourceArchive && newArchiveLocation(sourceArchive, history);
   if (archive !== undefined) {

@@ -8,6 +8,7 @@ import { dirname, resolve } from 'node:path';
 // 14 MB.
 import { z } from 'zod/v3';
 import { regionConfigErrors } from './configValidation.ts';
+import { decodeFile } from '../../platform/utf8.ts';
 
 const address = z.strictObject({
   host: z.string().min(1).default('127.0.0.1'),
@@ -159,16 +160,18 @@ function formatIssues({ issues }: z.ZodError): string {
 }
 
 export async function readRegion(path: string): Promise<RegionConfig> {
-  const text = await readFile(path, 'utf8').catch((cause: NodeJS.ErrnoException) => {
+  const bytes = await readFile(path).catch((cause: NodeJS.ErrnoException) => {
     const hint = "Pass a region's config file; `triad dev --data DIR` creates DIR/region.json.";
     const reason = cause.code === 'ENOENT' ? 'there is no such file' : cause.message;
     throw new BadConfig(`${path}: ${reason}. ${hint}`, { cause });
   });
   let json: unknown;
   try {
-    json = JSON.parse(text);
-  } catch (error) {
-    throw new BadConfig(`${path} is not valid JSON: ${(error as Error).message}`, { cause: error });
+    json = JSON.parse(decodeFile(bytes, path));
+  } catch (cause) {
+    const { message } = cause as Error;
+    const isSyntax = cause instanceof SyntaxError;
+    throw new BadConfig(isSyntax ? `${path} is not valid JSON: ${message}` : message, { cause });
   }
   const parsed = regionSchema.safeParse(json);
   if (!parsed.success) throw new BadConfig(`${path}: ${formatIssues(parsed.error)}`);

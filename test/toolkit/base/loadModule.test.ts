@@ -17,11 +17,11 @@ describe('a user module', () => {
   });
 
   it.each([
-    ['packed.ts', gzipSync(source), 'is gzip-compressed'],
-    ['wide.ts', Buffer.from(`\ufeff${source}`, 'utf16le'), 'is saved as UTF-16'],
-    ['picture.ts', Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR', 'latin1'), 'is not a text file'],
+    ['packed.ts', gzipSync(source), 'is not UTF-8 text'],
+    ['wide.ts', Buffer.from(`\ufeff${source}`, 'utf16le'), 'is not UTF-8 text'],
+    ['picture.ts', Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR', 'latin1'), 'is not UTF-8 text'],
     ['Lock.tla', Buffer.from('---- MODULE Lock ----\n===='), 'is not TypeScript or JavaScript'],
-  ])('is rejected with a description of its actual format: %s', async (name, bytes, message) => {
+  ])('is rejected by name if it is not source text: %s', async (name, bytes, message) => {
     writeFileSync(join(folder, name), bytes);
     await expect(loadModule(join(folder, name))).rejects.toThrow(`${name} ${message}`);
   });

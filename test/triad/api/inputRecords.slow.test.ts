@@ -38,6 +38,11 @@ it('reads lines regardless of chunk boundaries', async () => {
   ]);
 });
 
+it('keeps U+FEFF at the start of a later line', async () => {
+  const records = await recordsOf([Buffer.from('\ufeffv,k\n\ufeffa,1\n')], csv);
+  expect(records).toEqual([[2, { Item: { k: { N: '1' }, v: { S: '\ufeffa' } } }]]);
+});
+
 it('reads quoted CSV, gives key attributes their types, and omits empty values', async () => {
   const text = '\ufeff"k",__proto__\r\n1,"a,""b""\nc"\n2,\n3\n4,"open';
   expect(await recordsOf(oneByteChunks(text), csv)).toEqual([
@@ -49,7 +54,6 @@ it('reads quoted CSV, gives key attributes their types, and omits empty values',
 });
 
 const row = (k: number, S: string): object => ({ Item: { k: { N: `${k}` }, v: { S } } });
-const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
 
 it.each([
   ['CR', 'k,v\r1,é\r2,b\r'],
@@ -57,8 +61,7 @@ it.each([
   ['semicolons and a BOM', '\ufeff"k";"v"\r\n1;é\r\n2;"b"'],
   ['a sep= line', 'sep=:\nk:v\n1:é\n2:b'],
   ['empty rows and columns', ',,,\nk,v,,\n1,é,,\n,,,\n \n2,b\n'],
-  ['UTF-16 with tabs', utf16('k\tv\r\n1\té\r\n2\tb\r\n')],
-  ['big-endian UTF-16', utf16('k,v\n1,é\n2,b').swap16()],
+  ['tabs', 'k\tv\r\n1\té\r\n2\tb\r\n'],
 ])('reads CSV saved with %s', async (_, file) => {
   const bytes = Buffer.from(file);
   for (const chunks of [[bytes], [...bytes].map((byte) => Buffer.of(byte))])
@@ -72,7 +75,7 @@ it.each([
   ['2,27" screen', row(2, '27" screen')],
   ['2,"27 screen', containing('not closed')],
   ['2,"27" screen', containing('not closed')],
-  ['2,Caf\xe9', containing('not valid UTF-8')],
+  ['2,Caf\xe9', containing('not UTF-8 text')],
   ['2,a,b', 'it has 3 columns, but the header has 2'],
 ])('still reads the other rows around %j', async (unusualRow, result) => {
   const bytes = Buffer.from(`k,v\n1,"a\r\nb"\n${unusualRow}\n3,c\n4,"d"\n`, 'latin1');
@@ -89,7 +92,7 @@ it.each([
   ['Price list\nk,v\n1,a', 'Found: "Price list"'],
   ['k,v,v\n1,a,b', 'the column "v" twice'],
   ['k;v\n1;a', 'set Delimiter to ";"'],
-  ['PK\x03\x04', 'ZIP archive'],
+  ['PK\x03\x04\x14\0', 'not UTF-8 text'],
 ])('explains what is wrong with the header of %j', async (text, fault) => {
   const format = { ...csv, csv: { delimiter: ',', header: undefined } };
   expect(await recordsOf([Buffer.from(text)], format)).toEqual([[1, containing(fault)]]);

@@ -7,12 +7,15 @@
  * truncated last line, which a killed recorder may leave behind, and which the `recover` option
  * skips.
  */
-import { isUtf8 } from 'node:buffer';
+import { isAscii } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
 import { LineBlockSplitter, linesOfBlock } from '../../../base/io/lineRuns.ts';
 import { readHead } from '../../../base/io/readHead.ts';
 import type { Columns } from '../columns.ts';
 import { HistoryError } from '../../../base/errors/historyError.ts';
+import { UsageError } from '../../../base/errors/usageError.ts';
+import { gunzipChunks, isGzip } from '../../../base/io/gzip.ts';
+import { decodeCutLine, decodeText, previewText, rejectUtf16 } from '../../../base/io/utf8.ts';
 import {
   HistoryFileError,
   LineReader,
@@ -22,9 +25,6 @@ import {
 } from './lineReader.ts';
 import { checkForm, checkNotJepsen, type Revision } from './form.ts';
 import { replayable } from './replayable.ts';
-
-const newline = 10;
-const openBrace = 123;
 
 /**
  * Reads a complete history from a byte stream.
@@ -49,7 +49,7 @@ export async function readWhole(
 ): Promise<Columns> {
   checkForm(options.form ?? {});
   const reader = new LineReader(options, decided);
-  const revision = await withLineExplained(read(reader));
+  const revision = await withErrorExplained(read(reader));
   if (revision !== undefined) return readWhole(options, read, { ...decided, ...revision });
   const columns = reader.columns();
   const { arguments: declared } = reader.form;
@@ -62,10 +62,12 @@ export async function readWhole(
   return readWhole(options, read, { ...decided, arguments: 'completions' });
 }
 
-async function withLineExplained<T>(reading: Promise<T>): Promise<T> {
+async function withErrorExplained<T>(reading: Promise<T>): Promise<T> {
   try {
     return await reading;
   } catch (cause) {
+    if (cause instanceof UsageError)
+      throw new HistoryError(`${cause.message}. ${cause.next}`, { cause });
     if (!(cause instanceof InvalidLineError)) throw cause;
     const { explainLine } = await import('./historySchema.ts');
     const { file, line, kind, parsed } = cause;
@@ -84,16 +86,15 @@ export async function readInto(
 ): Promise<Revision | undefined> {
   reader.startFile(name, history === undefined ? name : name.replace(/#\d+$/, ''));
   let { head, stream } = await peek(source, headBytes);
-  while (!isPlainJsonLines(head)) {
-    const { unpack } = await import('../../../base/io/unpack.ts');
-    const decoded = unpack(stream, head, name);
-    if (decoded === undefined) break;
-    ({ head, stream } = await peek(decoded, headBytes));
-  }
+  if (isGzip(head)) ({ head, stream } = await peek(gunzipChunks(stream, name), headBytes));
+  rejectUtf16(head, name);
+  // The whole file would be read as one line, and perhaps as only one operation.
+  if (!head.includes('\n') && head.subarray(0, -1).includes('\r'))
+    throw new HistoryError(`${name}: lines end with a carriage return alone: use LF or CRLF`);
   const isDeclared = reader.form.format !== undefined || reader.form.fields !== undefined;
   if (isDeclared || !nativeLineStart.test(head.toString('latin1', 0, 200))) {
     const { formatOf } = await import('./detectFormat.ts');
-    const format = formatOf(stripByteOrderMark(head).toString('utf8'), reader.form);
+    const format = formatOf(previewText(head), reader.form);
     if (format !== 'lines') {
       const { readForeign } = await import('./foreign/foreignHistory.ts');
       const selection = history === undefined ? {} : { history };
@@ -101,9 +102,9 @@ export async function readInto(
     }
   }
   checkSingleHistory(history, name);
-  const isBlank = head.toString('utf8').trim() === '';
+  const isBlank = previewText(head).trim() === '';
   if (!isBlank) checkNotJepsen(reader.form, name);
-  await readLines(reader, stream);
+  await readLines(reader, stream, name);
   return undefined;
 }
 
@@ -117,47 +118,29 @@ export function checkSingleHistory(history: number | undefined, name: string): v
 const nativeLineStart =
   /^\s*\{"(?:process":[^,]*,"op".*"invoke"|type":"(?:invoke|return)","process":[^,]*,"op")/;
 
-/**
- * A quick test for uncompressed UTF-8 JSON Lines. UTF-16 has a zero byte after the brace, and no
- * compressed format starts with a brace.
- */
-function isPlainJsonLines(head: Buffer): boolean {
-  return head.length < 2 || (head[0] === openBrace && head[1] !== 0 && head.includes(newline));
-}
-
-async function readLines(reader: LineReader, source: AsyncIterable<Buffer>): Promise<void> {
+async function readLines(
+  reader: LineReader,
+  source: AsyncIterable<Buffer>,
+  name: string,
+): Promise<void> {
   const lines = new LineBlockSplitter();
-  let isFirst = true;
   for await (const chunk of source) {
-    for (const completeLines of lines.split(chunk)) {
-      feedLines(reader, isFirst ? stripByteOrderMark(completeLines) : completeLines);
-      isFirst = false;
-    }
+    for (const block of lines.split(chunk)) feedLines(reader, block, name);
     if (lines.rest.length > lineLengthMax)
       reader.failNextLine(
         `the line is longer than ${lineLengthMax} bytes: write one operation per line`,
       );
   }
-  const rest = isFirst ? stripByteOrderMark(lines.rest) : lines.rest;
-  if (rest.length > 0) reader.addLastLine(isUtf8(rest) ? rest.toString('utf8') : rest);
+  if (lines.rest.length > 0) reader.addLastLine(decodeCutLine(lines.rest, name, reader.nextLine));
 }
 
-function feedLines(reader: LineReader, completeLines: Buffer): void {
-  if (isUtf8(completeLines)) {
-    for (const line of completeLines.toString('utf8', 0, completeLines.length - 1).split('\n'))
-      reader.line(line);
+/** Any line may start with a byte order mark, as in files that were joined. */
+function feedLines(reader: LineReader, block: Buffer, name: string): void {
+  if (isAscii(block)) {
+    for (const line of block.toString('latin1', 0, block.length - 1).split('\n')) reader.line(line);
     return;
   }
-  for (const line of linesOfBlock(completeLines)) {
-    if (!isUtf8(line))
-      reader.failNextLine('not UTF-8 text: different bytes would be read as the same value');
-    reader.line(line.toString('utf8'));
-  }
-}
-
-/** Removes the byte order mark with which some editors start a file. */
-function stripByteOrderMark(bytes: Buffer): Buffer {
-  return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
+  for (const line of linesOfBlock(block)) reader.line(decodeText(line, name, reader.nextLine));
 }
 
 const chunkBytes = 1 << 20;

@@ -1,12 +1,12 @@
 /** The file format of a saved schedule. */
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { z } from 'zod';
 import { requireFile } from '../../../project/config/specFiles.ts';
 import { savedScheduleSchema, type SavedSchedule } from '../../../results/schemas/schedule.ts';
 import type { Decision } from '../../../base/runtime/scheduler.ts';
-import { decodeText } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { NotUtf8Error, readText } from '../../../base/io/utf8.ts';
 
 export const scheduleExtension = '.schedule.json';
 
@@ -64,8 +64,9 @@ export function readSchedule(file: string, from: string): SavedSchedule & { file
   if (size > bytesMax) reject(file, `it is larger than ${bytesMax >> 20} MiB`);
   let json: unknown;
   try {
-    json = JSON.parse(decodeText(readFileSync(path)));
+    json = JSON.parse(readText(path, file));
   } catch (error) {
+    if (error instanceof NotUtf8Error) throw error;
     reject(file, (error as Error).message);
   }
   return { ...parseSchedule(json, file), file };

@@ -3,6 +3,7 @@
 import fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { EvaluationError, UnsupportedError } from '../errors.ts';
+import { NotUtf8Error, readText } from '../../../base/io/utf8.ts';
 
 export interface FileAccess {
   /** Where relative paths are looked up, in order. New files go into the first. */
@@ -31,6 +32,8 @@ function withFile<T>(verb: string, path: string, use: () => T): T {
       throw new Error('not a regular file');
     return use();
   } catch (error) {
+    if (error instanceof NotUtf8Error)
+      throw new EvaluationError(error.message, { problem: { kind: 'input', next: error.next } });
     throw new EvaluationError(`cannot ${verb} ${path}: ${(error as Error).message}`, badFile);
   }
 }
@@ -51,7 +54,7 @@ export class DataFiles {
 
   #load(path: string): string | undefined {
     if (!fs.existsSync(path)) return undefined;
-    return withFile('read', path, () => fs.readFileSync(path, 'utf8').replace(/^\uFEFF/, ''));
+    return withFile('read', path, () => readText(path));
   }
 
   read(name: string): string | undefined {

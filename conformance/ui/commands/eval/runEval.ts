@@ -1,8 +1,10 @@
 /** Implements `bisim eval`. Values go to stdout, one on each line, and everything else to stderr. */
 import { join, relative } from 'node:path';
+import { Readable } from 'node:stream';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { counted, formatInteger } from '../../../base/text/quantities.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
+import { decodeChunks } from '../../../base/io/utf8.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { errorProblem } from '../../../results/errorProblem.ts';
@@ -92,7 +94,9 @@ async function answerLines(
   };
   const historyFile = join(cacheFolder('eval', environment), 'history');
   await new Prompt(evaluator, {
-    input: process.stdin,
+    input: process.stdin.isTTY
+      ? process.stdin
+      : Readable.from(decodeChunks(process.stdin, 'the standard input')),
     output,
     isTerminal,
     historyFile,

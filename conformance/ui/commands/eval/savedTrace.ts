@@ -1,7 +1,8 @@
 /** Reads the file of `eval --trace`: a trace, or the first failure of a result. */
 import { resolve } from 'node:path';
-import { decodeText, readDecompressed } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { readDecompressed } from '../../../base/io/gzip.ts';
+import { decodeText } from '../../../base/io/utf8.ts';
 import { requireFile } from '../../../project/config/specFiles.ts';
 import { constantsOf } from '../../../project/recording/stateRecording.ts';
 import { traceToBehaviourView } from '../../../report/views/behaviourView.ts';
@@ -56,7 +57,7 @@ export function readSavedTrace(file: string, cwd: string): SavedTrace {
     read: (names) => contentsOf(read(text, { file, ...names }), file, names.constants),
   });
   if (/\.(ndjson|jsonl)(\.gz)?$/.test(file))
-    return fromText(readNdjsonTrace, decodeText(readDecompressed(path, file)));
+    return fromText(readNdjsonTrace, decodeText(readDecompressed(path, file), file));
   const result = readResultFile(file, cwd);
   if ('itf' in result) return fromText(readItf, result.itf);
   if ('cluster' in result)

@@ -12,8 +12,9 @@ import {
   type ReportingCommand,
 } from '../../../results/reportSchemas.ts';
 import type { ExplainReport, Finding } from '../../../results/schemas/explainReport.ts';
-import { decodeText, readDecompressed } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { readDecompressed } from '../../../base/io/gzip.ts';
+import { decodeText } from '../../../base/io/utf8.ts';
 import { problemTextWithAdvice } from '../../../report/text/problemText.ts';
 import { isError, type Problem } from '../../../results/problem.ts';
 import type { SavedProblem } from '../../../results/schemas/problem.ts';
@@ -106,7 +107,7 @@ interface ReadResult {
  */
 async function readResult(path: string, cwd: string): Promise<ReadResult> {
   const name = path === '-' ? 'the standard input' : path;
-  const json = parse(readText(path, cwd), name);
+  const json = parse(readResultText(path, cwd), name);
   const schemaName = schemaNameOf(json);
   const [, commandName = '', version] = /^bisim\.([a-z]+)\.(\d+)$/.exec(schemaName ?? '') ?? [];
   if (schemaName === undefined && isTrace(json))
@@ -128,11 +129,11 @@ async function readResult(path: string, cwd: string): Promise<ReadResult> {
   );
 }
 
-function readText(path: string, cwd: string): string {
-  if (path === '-') return decodeText(readFileSync(stdinDescriptor));
+function readResultText(path: string, cwd: string): string {
+  if (path === '-') return decodeText(readFileSync(stdinDescriptor), 'the standard input');
   const file = requireFile(resolve(cwd, path), 'result', defaultAdvice);
   if (statSync(file).size > bytesMax) rejectInput(path, 'too large to be a result');
-  return decodeText(readDecompressed(file, path));
+  return decodeText(readDecompressed(file, path), path);
 }
 
 function parse(text: string, name: string): unknown {

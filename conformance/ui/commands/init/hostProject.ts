@@ -2,9 +2,10 @@
  * Reads the project into which `bisim init` writes, its host. Nothing of the host is run, so a
  * configuration in JavaScript is only searched as text.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isFile } from '../../../base/io/isFile.ts';
+import { readText } from '../../../base/io/utf8.ts';
 
 export type StringMap = Readonly<Record<string, string>>;
 
@@ -41,7 +42,7 @@ export function readHostProject(folder: string): HostProject {
 /** A manifest that is missing or broken counts as empty. The package manager reports the latter. */
 export function readManifest(path: string): Manifest {
   try {
-    return (JSON.parse(readFileSync(path, 'utf8')) ?? {}) as Manifest;
+    return (JSON.parse(readText(path)) ?? {}) as Manifest;
   } catch {
     return {};
   }

@@ -13,8 +13,9 @@ import {
   type SavedScenario,
 } from '../../../results/schemas/scenario.ts';
 import type { ScheduleReport } from '../../../results/schemas/schedule.ts';
-import { decodeText, readDecompressed } from '../../../base/io/textEncoding.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { readDecompressed } from '../../../base/io/gzip.ts';
+import { decodeText } from '../../../base/io/utf8.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import { ValueError } from '../../../tla/value/valueError.ts';
 
@@ -41,7 +42,7 @@ export function readResultFile(file: string, cwd: string): ResultFile {
     'Correct the path. If the failure has left the cache, repeat the failing command.';
   const path = requireFile(resolve(cwd, file), 'result', missingFileAdvice);
   if (statSync(path).size > bytesMax) throwBadResult(file, `is larger than ${bytesMax >> 20} MB`);
-  const text = decodeText(readDecompressed(path, file));
+  const text = decodeText(readDecompressed(path, file), file);
   const json = parseObject(text, file);
   const { schema } = json;
   if (schema === undefined && 'states' in json) return { itf: text };

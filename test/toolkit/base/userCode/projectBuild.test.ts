@@ -47,10 +47,7 @@ describe('a declared field', () => {
       'a base in the style of Windows',
       {
         'tsconfig.json': { extends: '.\\bases\\old.json' },
-        'bases/old.json': Buffer.from(
-          '\ufeff{ "compilerOptions": { "target": "es2020" } }',
-          'utf16le',
-        ),
+        'bases/old.json': '\ufeff{ "compilerOptions": { "target": "es2020" } }\r\n',
       },
       false,
     ],

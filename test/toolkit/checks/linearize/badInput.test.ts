@@ -74,12 +74,10 @@ describe('values that parsing could change', () => {
     const bytes = Buffer.from(putLine('"?"') + getLine('"?"'), 'latin1');
     bytes[bytes.lastIndexOf('?')] = 0xff;
 
-    await expect(read(bytes)).rejects.toThrow('h.jsonl:2: not UTF-8 text');
-    await expect(read(bytes.subarray(0, -1))).rejects.toThrow(
-      'h.jsonl:2: the last line is truncated',
-    );
-    // `torn` is the number of the truncated line that recovery skipped.
-    expect((await read(bytes.subarray(0, -1), { recover: true })).torn).toBe(2);
+    const message = 'h.jsonl is not UTF-8 text (line 2)';
+    await expect(read(bytes)).rejects.toThrow(message);
+    // A crash cannot have caused this byte, so the line is not a truncated one.
+    await expect(read(bytes.subarray(0, -1), { recover: true })).rejects.toThrow(message);
   });
 
   it('preserves __proto__, lone surrogates and NUL in values', async () => {

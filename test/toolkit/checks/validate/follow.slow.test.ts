@@ -70,7 +70,7 @@ async function followPipe(content: string): Promise<ValidateOutcome> {
 it('LineSplitter yields the same lines wherever a chunk ends', () => {
   const bytes = Buffer.from('\ufeffé\r\n\n😀x\nrest');
   for (let splitOffset = 0; splitOffset <= bytes.length; splitOffset++) {
-    const splitter = new LineSplitter('log');
+    const splitter = new LineSplitter('log', {});
     const split = [
       ...splitter.lines(bytes.subarray(0, splitOffset)),
       ...splitter.lines(bytes.subarray(splitOffset)),

@@ -220,7 +220,7 @@ describe.each(['quint', 'apalache'])(
       const { traces } = await readLogs({
         'a.itf.json': text,
         b: gzipSync(text),
-        c: Buffer.from(`\ufeff${text}`, 'utf16le'),
+        c: `\ufeff${text}`,
       });
       const events = (JSON.parse(text) as { states: unknown[] }).states.length - 1;
       expect(traces.map((trace) => trace.events.length)).toEqual([events, events, events]);

@@ -101,10 +101,7 @@ describe('a cfg with an unusual encoding or whitespace', () => {
       'INVARIANT A \\* a\u00a0b\n CONSTANT N = "a\u00a0b"  \n',
     );
     const plain = 'INVARIANT A\n';
-    const utf16 = Buffer.from(`\ufeff${plain}`, 'utf16le');
     expect(readCfgText(writeCfg('Marked.cfg', `\ufeff${plain}`))).toBe(plain);
-    expect(readCfgText(writeCfg('Little.cfg', utf16))).toBe(plain);
-    expect(readCfgText(writeCfg('Big.cfg', Buffer.from(utf16).swap16()))).toBe(plain);
   });
 
   const model = { module: join(specs, 'Kinds.tla'), libraryPaths: [] };

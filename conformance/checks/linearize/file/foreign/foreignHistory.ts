@@ -4,12 +4,12 @@
  * consumes the result. Every history is therefore validated by the same rules, and errors give the
  * original line.
  */
-import { isUtf8 } from 'node:buffer';
 import { isNativeRecord, type Format } from '../detectFormat.ts';
 import { checkSingleHistory } from '../historyFile.ts';
 import { HistoryFileError, lacksLocation, type LineReader } from '../lineReader.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 import { HeapLimit } from '../../../../base/limits/heapLimit.ts';
+import { decodeChunks } from '../../../../base/io/utf8.ts';
 import { checkNotJepsen, contradiction, type HistoryForm, type Revision } from '../form.ts';
 import { origin, type Adapter, type ConvertedRecord, type Fields } from './adapter.ts';
 import { recognizeFields } from './fieldNames.ts';
@@ -46,7 +46,7 @@ export async function readForeign(
   source: ForeignSource,
 ): Promise<Revision | undefined> {
   const { reader, name } = source;
-  const text = decodeUtf8(bytes, name);
+  const text = decodeChunks(bytes, name);
   if (format === 'edn' || format === 'jepsen-log') reader.log.facts.isEdn = true;
   let adapter: Adapter | undefined;
   let initialValue: unknown;
@@ -157,26 +157,4 @@ function recordKindOf(first: Fields, { format, fields }: HistoryForm): RecordKin
   if (isNativeRecord(first)) return 'bisim';
   if (isJepsen(first)) return 'jepsen';
   return isPorcupine(first) ? 'porcupine' : 'records';
-}
-
-/** Decodes UTF-8 chunks. Invalid bytes cause an error that gives their line. */
-async function* decodeUtf8(bytes: AsyncIterable<Buffer>, name: string): TextSource {
-  const decoder = new TextDecoder('utf-8', { fatal: true });
-  let lineNumber = 1;
-  for await (const chunk of bytes) {
-    let text: string;
-    try {
-      text = decoder.decode(chunk, { stream: true });
-    } catch (cause) {
-      const badLineIndex = chunk
-        .toString('latin1')
-        .split('\n')
-        .findIndex((line) => !isUtf8(Buffer.from(line, 'latin1')));
-      const problem =
-        'not UTF-8 text: different bytes would be read as the same value; save it as UTF-8';
-      throw new HistoryFileError(name, lineNumber + Math.max(0, badLineIndex), problem, cause);
-    }
-    yield text;
-    for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) lineNumber += 1;
-  }
 }

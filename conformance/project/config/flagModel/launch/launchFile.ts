@@ -8,11 +8,10 @@
  *
  * Invariant: a document type is rejected, so the XML includes no file and defines no entity.
  */
-import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { UsageError } from '../../../../base/errors/usageError.ts';
-import { decodeText } from '../../../../base/io/textEncoding.ts';
 import { shorten } from '../../../../base/text/shorten.ts';
+import { readText } from '../../../../base/io/utf8.ts';
 import { parseXmlWithAttributes, XmlError, type XmlElement } from '../../../../tla/spec/xml.ts';
 
 const modelType = 'org.lamport.tla.toolbox.tool.tlc.modelCheck';
@@ -23,7 +22,7 @@ export class LaunchFile {
   readonly name: string;
   readonly #elementsByKey = new Map<string, XmlElement>();
 
-  constructor(path: string, text = decodeText(readFileSync(path))) {
+  constructor(path: string, text = readText(path)) {
     this.name = relative('', path);
     for (const element of this.#parse(text).children) {
       const key = element.attributes?.get('key');
