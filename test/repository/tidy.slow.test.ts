@@ -38,6 +38,7 @@ import {
 } from './rules/directoryLayers.ts';
 import * as importRules from './rules/importRules.ts';
 import { entriesExportPublicNames } from './rules/publicNames.ts';
+import { releasesAreNamedInTheirPages } from './rules/releaseNumbers.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './rules/runtimeImports.ts';
 import * as specs from './rules/specs.ts';
 import { specsPage } from './rules/specsPage.ts';
@@ -60,6 +61,7 @@ const rules: Record<string, Rule> = {
   'layers the API and the storage node': runtimeImportsFollowLayers,
   'has text on every page': style.pagesHaveText,
   'has no broken links': linksResolve,
+  'names a release only in the pages about releases': releasesAreNamedInTheirPages,
   'quotes only tested code in the manual': excerptsAreTested,
   'exports the public names, and no others': entriesExportPublicNames,
   'has named exports only': style.noDefaultExports,

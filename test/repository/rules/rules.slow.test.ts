@@ -12,6 +12,7 @@ import * as specNaming from './specNaming.ts';
 import { directoriesFollowLayers, engineIsImportedThroughEntries } from './directoryLayers.ts';
 import * as importRules from './importRules.ts';
 import { entriesExportPublicNames } from './publicNames.ts';
+import { releasesAreNamedInTheirPages } from './releaseNumbers.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './runtimeImports.ts';
 import * as specs from './specs.ts';
 import * as style from './style.ts';
@@ -40,6 +41,8 @@ const cleanFiles: Record<string, string> = {
   'docs/bisim/reference/commands.md': '| `bisim` | A config | `defineConfig` |\n',
   'bisim.config.ts':
     "import { defineConfig } from './conformance/config.ts';\nexport default defineConfig({});\n",
+  'CHANGELOG.md': '## 0.2.0\n',
+  'README.md': 'Install bisim-0.2.0.tgz, which starts TLC 1.7.4 in 0.2 seconds.\n',
   'docs/lock.md':
     '```ts from=src/protocol/lock.ts\nexport interface State { process: number }\n// …\n  export const invariants = {};\n```\n\n```sh\nbisim verify\n```\n',
   'specs/README.md':
@@ -148,6 +151,15 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
       'a generated file with an import that is not exported': repository({
         'conformance/ui/savedTest.ts': 'const text = `import { type Path } from "bisim";`;\n',
       }),
+    },
+  ],
+  [
+    'releasesAreNamedInTheirPages',
+    releasesAreNamedInTheirPages,
+    {
+      'a whole number': repository({ 'docs/x.md': 'Up to 0.2.0, sets were not sorted.\n' }),
+      'a short number': repository({ 'docs/x.md': 'Version 0.2 finds all ten.\n' }),
+      'a value in an example': withBlock('js', "strict: '0.2'"),
     },
   ],
   [
