@@ -78,7 +78,7 @@ export interface RejectionDetail {
 
 export const isError = ({ severity }: Problem): boolean => severity === 'error';
 
-/** A diagnostic is a problem with one place, in the spelling that reports and exceptions released. */
+/** A diagnostic is a problem with one place, in the form that reports and exceptions have. */
 export function diagnosticProblem(kind: string, diagnostic: Diagnostic): Problem {
   const { severity, message, fix, ...place } = diagnostic;
   return {

@@ -165,13 +165,14 @@ describe.skipIf(!hasJava)('goals', () => {
     },
   );
 
-  it('replay warns of a goal that reads a hidden variable', { tags: 'full' }, async () => {
+  it('replay has a gap for a goal that reads a hidden variable', { tags: 'full' }, async () => {
     const { missed, report, output } = await replay('hidden.ts --mode tours', [
       'AtTop',
       'Returned',
     ]);
     expect(missed, output).toEqual([]);
-    expect(report.warnings?.filter((text) => text.includes('goal'))).toEqual([
+    const gaps = report.gaps?.filter(({ id }) => id === 'goal-on-hidden-variable');
+    expect(gaps?.map(({ text }) => text)).toEqual([
       'the goal Returned reads a hidden variable, which was not compared with the code',
     ]);
   });

@@ -12,8 +12,6 @@ export type EnvironmentErrorCode =
   | 'wrong-hash'
   | 'download'
   | 'interrupted'
-  /** No longer thrown; retained so that callers that switch on it still compile. */
-  | 'no-named-pipe'
   | 'disk'
   | 'database'
   | 'tlc-start';

@@ -1,6 +1,6 @@
 /**
  * Lets a schema run although a role that it replaces may be in real use. A role that has powers, but no
- * mark, is either real or was left behind by a run that wrote none, as in version 0.4.0. If the schema
+ * mark, is either real or was left behind by a run that wrote none. If the schema
  * gives it the same powers, the role is kept, and the statements that would change it are skipped.
  */
 import { usageError } from './errors.ts';

@@ -234,7 +234,6 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
     code.addInstance(host);
     for (const addOn of this.#addOns) code.noteUnguarded(addOn);
     for (const child of this.#earlyChildren.get(host) ?? []) {
-      // 0.5.0 did not see these children of a value, so they need a gap of a later version.
       if (currentRun() === undefined) code.noteUnguarded(child);
       else
         code.noteUnconfined(

@@ -78,7 +78,7 @@ export function linkModule(
       return { exports: withDefaultExport(imported, name) };
     const exports = imported.default;
     if (!exports?.__esModule || !('default' in exports)) return { exports: asOwnDefault(exports) };
-    // Release 0.4 gave all exports as the default one, so bindings may read `lib.default` or `lib.name`.
+    // A binding may treat the default import as all exports, and read `lib.default` or `lib.name`.
     const expectsAllExports =
       build.isOutsideBuild(filename) &&
       membersOfDefaultImport(filename, specifier).some(

@@ -98,7 +98,7 @@ export class ProjectBuild {
       options.verbatimModuleSyntax ??
       options.preserveValueImports ??
       (options.importsNotUsedAsValues ?? 'remove') !== 'remove';
-    // No build runs a binding or a config. Released ones rely on hoisted imports, and on erased types.
+    // No build runs a binding or a config, so their imports are always hoisted, and their types erased.
     const isEntry = originalOf(file) === this.#entry;
     return {
       decorators: options.experimentalDecorators ? 'experimental' : 'standard',

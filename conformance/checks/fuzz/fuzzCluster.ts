@@ -6,11 +6,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
-import {
-  exhaustiveFieldList,
-  rejectUnknownOptions,
-  unknownOptionGaps,
-} from '../../project/binding/fields.ts';
+import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
@@ -120,22 +116,16 @@ export async function fuzzCluster<Node, Message>(
 ): Promise<FuzzReport> {
   acceptMainContextInstances();
   const source = clusterSourceOf(cluster);
-  // A released program may pass further fields along with a `ClusterSource`.
-  if (source !== cluster) rejectUnknownOptions('fuzzCluster', options, optionNames);
+  rejectUnknownOptions('fuzzCluster', options, optionNames);
   rejectInvalidOptions('fuzzCluster', options);
   // A program passes the same options as a test does.
-  return fuzzSource(
-    source,
-    { ...options, runner: 'vitest' },
-    unknownOptionGaps('fuzzCluster', options, optionNames),
-  );
+  return fuzzSource(source, { ...options, runner: 'vitest' });
 }
 
 /** `fuzzCluster` for callers that have validated their options. */
 export async function fuzzSource<Node, Message>(
   source: ClusterSource<Node, Message>,
   options: FuzzClusterOptions & Pick<FuzzRequest, 'modelFlags' | 'runner'>,
-  optionGaps: readonly Gap[] = [],
   judge: typeof judgeCodeOf = judgeCodeOf,
 ): Promise<FuzzReport> {
   const { from: folder = '.', traces, signal, timeoutMs: given, gaps, ...rest } = options;
@@ -168,7 +158,7 @@ export async function fuzzSource<Node, Message>(
     const entry = resolve(from, 'file' in source ? source.file : '.');
     const isPartial = !!schedules || !!report.shard;
     const { code, gaps: codeGaps } = await judge(entry, measured, isPartial, report.cluster);
-    const allGaps = [...(report.gaps ?? []).map(explain), ...optionGaps, ...codeGaps];
+    const allGaps = [...(report.gaps ?? []).map(explain), ...codeGaps];
     const concluded = concludeReport({ ...report, code, gaps: allGaps }, policy);
     return withRepeat(concluded, source as ClusterSource, { ...options, from });
   } catch (error) {

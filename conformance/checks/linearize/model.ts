@@ -76,14 +76,6 @@ export interface Model<S = unknown> {
   whyNot?(state: S, operation: Operation): string;
   /** Builds a custom {@link Machine} for the search to use instead of `step`. */
   compile?(columns: Columns, partition: Partition): Coroutine<Machine>;
-  /** @deprecated Has no effect, and no model sets it. */
-  readonly registers?: Registers & { readonly step?: Model['step'] };
-  /** @deprecated Has no effect, and no model sets it. */
-  readonly collection?: { readonly kind: 'queue' | 'set'; readonly step: unknown };
-  /** @deprecated Has no effect, and no model sets it. */
-  valueSteps?(columns: Columns): ValueSteps;
-  /** @deprecated Has no effect, and no model sets it. */
-  partitionColumn?(columns: Columns): Int32Array;
 }
 
 /** A model's fields at the start of a check, and what follows from them (compileModel.ts). */

@@ -14,7 +14,7 @@ import { shellWord } from '../../base/text/shellWord.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import { adapterOf } from './adapter/adapterDriver.ts';
 import { specFreeSubject } from '../../results/replay/specFreeSubject.ts';
-import { warningsOf } from './findings.ts';
+import { replayWarning } from './findings.ts';
 import { scheduleExtension } from './schedules/savedSchedule.ts';
 import { type ReplayRun, replayVerdict } from './replay.ts';
 import { replaySettings, type ReplaySettings, type Shard } from './shards/shard.ts';
@@ -73,7 +73,7 @@ export function concludeReplay(
     subject: capabilitiesOf(bound.binding).hasImmutableStates ? 'pure' : 'running',
     model: bound.files?.name ?? specFreeSubject,
     ...(bound.files === undefined && { specFree: true }),
-    mode: releasedSpelling(settings.mode),
+    mode: reportedMode(settings.mode),
     seed: settings.seed,
     shard: shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null,
     source: options.source,
@@ -97,13 +97,13 @@ export function concludeReplay(
     failureCount: run.failureCount,
     failureCounts: [...run.failureCounts],
     knownBad: [...run.negativeControls],
-    warnings: [...modelWarnings, ...warningsOf(run)],
+    warnings: [...modelWarnings, ...run.warnings.map(replayWarning)],
     seconds: options.seconds,
   };
   return { report, exitCode: options.isInterrupted ? exitCodes.interrupted : exitCode };
 }
 
-function releasedSpelling(mode: ReplaySettings['mode']): ReplayReport['mode'] {
+function reportedMode(mode: ReplaySettings['mode']): ReplayReport['mode'] {
   if (mode === 'default') return 'tours';
   return mode === 'simulate' ? 'simulation' : mode;
 }

@@ -6,7 +6,6 @@ import { unknownSettings } from '../../project/binding/fields.ts';
 import { limitText, scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, ClaimScope } from '../../base/verdict/findings.ts';
-import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
 import { gapsBehindFailures, gapsBehindWaivers } from './distinct/behindFailures.ts';
@@ -335,37 +334,6 @@ function failedRunGaps({ verdict, unfinished, gaps, timedOut }: Comparison): Gap
       ? gap('undecided', text, { next: 'Make the code repeat under the same schedule.' })
       : gap('unfinished', text, next === undefined ? limitAdvice : { next });
   return [ending, ...misspelt];
-}
-
-/** The gaps that the JSON field `warnings` of released versions had, and still has. */
-const formerWarnings: ReadonlySet<GapId> = new Set([
-  'unknown-setting',
-  'unchecked-action',
-  'unchecked-refusals',
-  'property-unchecked-for-code',
-  'goal-on-hidden-variable',
-  'truncated-trace',
-  'indistinct-states',
-  'replay-time-budget',
-  'calls-not-overlapped',
-  'unchecked-final-state',
-  'variable-unchecked-after-fault',
-  'untaken-action',
-] as const);
-
-/** The run's advice and the text of its gaps, for the fields of reports that predate gaps. */
-export function warningsOf(run: {
-  readonly warnings: readonly string[];
-  readonly findings: Findings;
-}): Problem[] {
-  const gaps = run.findings.gaps.filter(
-    ({ id, accepted }) =>
-      formerWarnings.has(id) && (id !== 'calls-not-overlapped' || accepted === undefined),
-  );
-  return [
-    ...run.warnings.map(replayWarning),
-    ...gaps.map(({ id, text }) => ({ ...replayWarning(text), kind: id, restatesGap: true })),
-  ];
 }
 
 export function replayWarning(text: string): Problem {

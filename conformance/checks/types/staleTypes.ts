@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { z } from 'zod';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
-import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
+import { hashParts } from '../../base/cache/contentHash.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
@@ -39,10 +39,7 @@ const headerSchema = z.object({
   from: z.string(),
   /** Hash of the spec, the modules that it extends, the cfg and the generator. */
   made: z.string(),
-  /**
-   * The version of the header's format: 2 if the source hash ignores comments. Files from the first
-   * release lack this field, and their hash changes when a comment does.
-   */
+  /** The version of the header's format. A file without it is stale. */
   form: z.literal(2).optional(),
   /** Hash of the rest of the file, ignoring its layout. */
   text: z.string(),
@@ -59,31 +56,12 @@ type GeneratorInputs = Pick<SpecFiles, 'module' | 'cfg' | 'libraryPaths'> & {
 function hashInputs(inputs: GeneratorInputs): string {
   const text = inputs.flags?.withoutCfg ? '' : readFileSync(inputs.cfg, 'utf8');
   const cfg = isLaunchPath(inputs.cfg) ? text : significantText(text, { isCfg: true });
-  return hashInputsWith(
-    inputs,
-    readWithoutComments,
-    [cfg, ...modelFlagArguments(inputs.flags)].join('\n'),
-  );
-}
-
-const readWithoutComments = (path: string): string => withoutComments(readFileSync(path, 'utf8'));
-
-/** Computes the source hash as releases up to 0.3 did, including the cfg's comments. */
-const hashInputsWithCfgComments = (inputs: GeneratorInputs): string =>
-  hashInputsWith(inputs, readWithoutComments);
-
-/** Computes the source hash as the first release did, including the modules' comments. */
-const hashInputsLegacy = (inputs: GeneratorInputs): string =>
-  hashInputsWith(inputs, (path) => hashFiles(dirname(path), [path]));
-
-function hashInputsWith(
-  inputs: GeneratorInputs,
-  fingerprint: (path: string) => string,
-  cfg: string | Uint8Array = readFileSync(inputs.cfg),
-): string {
   const { files } = specClosure(inputs.module, inputs.libraryPaths);
-  const moduleHashes = files.map((path) => hashParts([basename(path), fingerprint(path)]));
-  return hashParts([generatorVersion, inputs.from, ...moduleHashes.sort(), cfg]);
+  const moduleHashes = files.map((path) =>
+    hashParts([basename(path), withoutComments(readFileSync(path, 'utf8'))]),
+  );
+  const model = [cfg, ...modelFlagArguments(inputs.flags)].join('\n');
+  return hashParts([generatorVersion, inputs.from, ...moduleHashes.sort(), model]);
 }
 
 /**
@@ -114,15 +92,6 @@ export function headerLine(
   return `${headerPrefix}${JSON.stringify(header)}`;
 }
 
-/**
- * Whether the file has the first release's header, for which a changed comment in the spec makes
- * the file look stale.
- */
-export function hasLegacyHeader(text: string): boolean {
-  const header = readHeader(text);
-  return typeof header === 'object' && header.form === undefined;
-}
-
 /** The header of a generated file; undefined for other files, and an error message if it is malformed. */
 export function readHeader(text: string): Header | string | undefined {
   if (!text.startsWith(headerPrefix)) return undefined;
@@ -151,11 +120,7 @@ export function stalenessReason(path: string, text: string): string | undefined 
   if (textHash(body) !== header.text) return 'it was edited by hand';
   try {
     const inputs = { ...files, from: header.from, flags: header.flags };
-    // `made` is the hash of the inputs at the time when the file was generated.
-    const hashers =
-      header.form === 2 ? [hashInputs, hashInputsWithCfgComments] : [hashInputsLegacy];
-    const areInputsUnchanged = hashers.some((hash) => hash(inputs) === header.made);
-    return areInputsUnchanged
+    return hashInputs(inputs) === header.made
       ? undefined
       : `${header.spec} or ${header.cfg} changed since it was generated`;
   } catch {

@@ -22,10 +22,10 @@ import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import type { TypesReport } from '../../results/schemas/typesReport.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { hasLegacyHeader, readHeader, stalenessReason } from './staleTypes.ts';
+import { readHeader, stalenessReason } from './staleTypes.ts';
 import { renderDoc } from './layout.ts';
 import { typeDoc } from './typeText.ts';
-import { type SpecTypes, typesOf, typesText, withoutHelperCallers } from './typesOf.ts';
+import { type SpecTypes, typesOf } from './typesOf.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import type { Problem } from '../../results/problem.ts';
 import { modelFlagArguments } from '../../project/config/flagModel/modelFlags.ts';
@@ -61,10 +61,7 @@ export async function writeTypes(request: WriteTypesOptions): Promise<TypesResul
   return request.check ? checkTypesFile(request, out, files) : writeTypesFile(request, out, files);
 }
 
-/**
- * Checks the file by its hashes, which needs no Java. The hashes of the first release also changed
- * with comments, so such a file is compared with regenerated text before it is reported as stale.
- */
+/** Checks the file by its hashes, which needs no Java. */
 async function checkTypesFile(
   request: WriteTypesOptions,
   out: string,
@@ -73,14 +70,8 @@ async function checkTypesFile(
   const file = relative(request.cwd, out);
   const text = existsSync(out) ? readFileSync(out, 'utf8') : undefined;
   const hashMismatch = text === undefined ? 'it does not exist' : stalenessReason(out, text);
-  const isCurrentLegacyFile =
-    hashMismatch !== undefined &&
-    text !== undefined &&
-    hasLegacyHeader(text) &&
-    (await isJavaPresent()) &&
-    (await matchesRegeneratedText(text, request, out, files));
   const reason =
-    (isCurrentLegacyFile ? undefined : hashMismatch) ??
+    hashMismatch ??
     ((await hasEditedAlgorithm(request, files)) &&
     !(await matchesRegeneratedText(text!, request, out, files))
       ? 'the PlusCal algorithm changed since it was generated'
@@ -128,13 +119,9 @@ async function hasEditedAlgorithm(
   return closure.some((path) => newTranslationOf(path) !== undefined);
 }
 
-/**
- * Normalizes a generated file for comparison, by dropping the first line (the hashes) and the
- * layout. `export` and `?` are dropped too, because older versions exported more names and did not
- * make the termination action of a PlusCal algorithm optional.
- */
+/** Drops the first line (the hashes) and the layout, so that two generated files can be compared. */
 const normalizeBody = (text: string): string =>
-  text.slice(text.indexOf('\n')).replace(/\bexport\b|[\s,;|()"'?]/g, '');
+  text.slice(text.indexOf('\n')).replace(/[\s,;|()"']/g, '');
 
 async function matchesRegeneratedText(
   text: string,
@@ -149,9 +136,8 @@ async function matchesRegeneratedText(
     ...(jar !== undefined && { jar }),
   };
   try {
-    const { text: current, types } = await typesOf(files, options);
-    const former = typesText(withoutHelperCallers(types), files, options);
-    return [current, former].map(normalizeBody).includes(normalizeBody(text));
+    const { text: current } = await typesOf(files, options);
+    return normalizeBody(current) === normalizeBody(text);
   } catch {
     return false;
   }

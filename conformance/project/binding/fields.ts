@@ -153,7 +153,7 @@ export function unknownFields(
     });
 }
 
-/** Like `rejectUnknownOptions`, for the released calls that ignored further fields. */
+/** Like `rejectUnknownOptions`, for the calls of a test, which report an unknown option as a gap. */
 export function unknownOptionGaps(owner: string, options: object, known: readonly string[]): Gap[] {
   return unknownFields(owner, options, known).map(({ field, text }) =>
     gap('unknown-setting', text, { name: field }),

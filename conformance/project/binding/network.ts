@@ -6,6 +6,7 @@ import type { TlaValue } from '../../tla/value/value.ts';
 import type { ActionArguments, BoundAction, BoundChoices } from './binding.ts';
 import type { Constants, Narrowable } from './binding.ts';
 import { mapNodes, nodeAt, type Nodes, withDeclaration } from './declaration.ts';
+import { rejectUnknownOptions } from './fields.ts';
 
 /** Options for {@link defineNetwork}. */
 export interface NetworkOptions<S, M> {
@@ -17,8 +18,6 @@ export interface NetworkOptions<S, M> {
   readonly equal: (a: M, b: M) => boolean;
   /** Whether a message stays in flight, given the state after a step. Default: true. */
   readonly keeps?: (state: S, message: M) => boolean;
-  /** Has no effect: replay runs every step. */
-  readonly memoizeSteps?: boolean;
 }
 
 /** What a step changes in a state `S` with nodes `N` and messages `M`. */
@@ -56,6 +55,7 @@ export interface NetworkActions<S, N, M> {
 
 /** Declares the nodes and the network of a state `S`, which must be a plain object. */
 export function defineNetwork<S, N, M>(options: NetworkOptions<S, M>): NetworkActions<S, N, M> {
+  rejectUnknownOptions('defineNetwork', options, ['nodes', 'messages', 'equal', 'keeps']);
   const actionOf = (step: NetworkStep<S, N, M>): BoundAction<S> => {
     const action: BoundAction<S> = (state, args, choice, constants) => {
       const change = step(state, args, choice, constants);

@@ -169,7 +169,7 @@ function negativeControlsCase({ rejected, total }: VerifyRun['knownBad']): Repor
 }
 
 function runProblemCase(runProblem: RunProblem): ReportCase {
-  const name = runProblem.releasedName ?? quoting(otherProblemJson(runProblem).text).summary;
+  const name = runProblem.caseName ?? quoting(otherProblemJson(runProblem).text).summary;
   return { group: 'verify', name, verdict: 'error', problems: [runProblem.problem] };
 }
 

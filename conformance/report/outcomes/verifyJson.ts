@@ -1,6 +1,6 @@
 /**
- * Fills the text fields of the JSON report of `verify` from its problems. Those fields are released,
- * and so is their choice of the problems that end with advice or a command.
+ * Fills the text fields of the JSON report of `verify` from its problems. Scripts read those
+ * fields, so the choice of the problems that end with advice or a command is stable.
  */
 import { clusterProblems } from '../../checks/fuzz/fuzzProblems.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
@@ -84,10 +84,10 @@ function modelJson(check: ModelCheck): ModelReport {
 }
 
 export function otherProblemJson(runProblem: RunProblem): OtherProblem {
-  const { problem, specDirectory, isViolation, diagnostic, releasedMessage } = runProblem;
+  const { problem, specDirectory, isViolation, diagnostic, jsonMessage } = runProblem;
   const { subject, next } = problem;
   const lines = [
-    releasedMessage ?? problemText(problem),
+    jsonMessage ?? problemText(problem),
     ...(isViolation ? [] : adviceLines({ next })),
   ];
   return {

@@ -14,7 +14,7 @@ import { modelWarningText } from '../../results/model/modelWarning.ts';
 
 export function replayJson(replay: ConcludedReplay): ReplayReport {
   const failures = replay.failures.map(reportedFailure);
-  // The released reason for an unreached goal ends with its advice.
+  // The JSON's reason for an unreached goal ends with its advice.
   const goal = replay.gaps?.find(({ id }) => id === 'unreached-goal');
   const reason = goal && replay.reason ? `${replay.reason}\nnext: ${goal.next}` : replay.reason;
   return { ...replay, reason, failures, warnings: replay.warnings.map(modelWarningText) };

@@ -14,7 +14,7 @@ export function findingText({ summary, places: [place], detail }: Problem): stri
   return [heading, ...detailLines(place)].join('\n');
 }
 
-/** A warning as recorded graphs store it, and as the released lists of warnings and notes have it. */
+/** A warning as recorded graphs store it, and as the JSON's lists of warnings and notes have it. */
 export function modelWarningText(warning: Problem): string {
   const fixes = (warning.next ?? []).map((fix) => `  fix: ${escapeControlCharacters(fix)}`);
   return [findingText(warning), ...fixes].join('\n');

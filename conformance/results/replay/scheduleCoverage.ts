@@ -68,8 +68,7 @@ function mergeGroups(groups: readonly CallGroup[], others: readonly CallGroup[])
   return groups.map((group) => {
     const { calls } = group;
     const other = others.find((each) => each.calls.join() === calls.join());
-    if (other === undefined)
-      return { calls, isFinished: false, pairsLeftAt: 0, triplesLeftAt: 0, completed: [] };
+    if (other === undefined) return { calls, isFinished: false, pairsLeftAt: 0, triplesLeftAt: 0 };
     const pairsLeftAt = leftAt([group, other], 'pairsLeftAt');
     const triplesLeftAt = leftAt([group, other], 'triplesLeftAt');
     return {
@@ -77,7 +76,6 @@ function mergeGroups(groups: readonly CallGroup[], others: readonly CallGroup[])
       isFinished: group.isFinished && other.isFinished,
       ...(pairsLeftAt < Infinity && { pairsLeftAt }),
       ...(triplesLeftAt < Infinity && { triplesLeftAt }),
-      completed: [],
     };
   });
 }

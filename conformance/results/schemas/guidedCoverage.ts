@@ -27,7 +27,7 @@ export const guidedCoverageSchema = z.object({
   ),
   /**
    * The alternatives inside the spec's actions, and whether a step of the code passed through
-   * them. Absent in the reports of earlier versions.
+   * them. Absent if no code ran.
    */
   branches: z
     .array(

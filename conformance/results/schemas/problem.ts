@@ -28,7 +28,7 @@ const problemSchema: z.ZodType<SavedProblem> = z.object({
 export const problemFields = {
   /**
    * The errors, starting with the first failure, and then the warnings and notes. Absent if there
-   * are none, and before 0.5.0.
+   * are none.
    */
   problemDetails: z.array(problemSchema).optional(),
 };

@@ -182,8 +182,6 @@ export const replayReportSchema = z.object({
    */
   paths: count,
   steps: count,
-  /** Only in reports of earlier releases: the steps that reused an earlier result. */
-  reusedSteps: count.optional(),
   /** For a running binding: the paths and steps of each phase that ran, such as `tour` and `walk`. */
   phases: z.array(phase).optional(),
   /** The coverage of the walks in guided mode, which has no graph. */
@@ -212,7 +210,7 @@ export const replayReportSchema = z.object({
     .optional(),
   /** The negative controls: deliberately wrong cases that the check must reject. */
   knownBad: z.array(z.object({ check: z.string(), what: z.string(), rejected: z.boolean() })),
-  /** The warnings of TLC and SANY, advice, and the text of the gaps that used to be warnings. */
+  /** The warnings of TLC and SANY, and advice. */
   warnings: z.array(z.string()).optional(),
   seconds: z.number(),
 });

@@ -68,8 +68,6 @@ const callGroupSchema = z.object({
   pairsLeftAt: count.optional(),
   /** The same for an interruption by two related calls, one after the other. */
   triplesLeftAt: count.optional(),
-  /** Always empty. The bounds of all calls together are in `completed` of the coverage. */
-  completed: z.array(bound),
 });
 
 export const scheduleCoverageSchema = z.object({

@@ -62,8 +62,6 @@ const modelReport = z.object({
   /** The number of distinct edges in the graph, and the number that were replayed on the code. */
   edges: count,
   replayed: count,
-  /** Only in reports of earlier releases: the steps that reused an earlier result. */
-  reusedSteps: count.optional(),
   replaySeconds: z.number(),
   actions: z.array(z.object({ action: z.string(), edges: count, replayed: count })),
   /** In guided mode, the coverage of the walks and their number of steps. */
@@ -155,7 +153,7 @@ const mutantReport = z.object({
 });
 
 const sampledMutant = mutateReportSchema.shape.mutants.element.extend({
-  /** The model under which it is counted. Absent in reports of earlier releases. */
+  /** The model under which it is counted. */
   model: z.string().optional(),
   /** Set for a survivor that the baseline listed. The totals then leave it out. */
   isKnown: z.boolean().optional(),

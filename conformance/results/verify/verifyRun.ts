@@ -70,9 +70,9 @@ export interface RunProblem {
   readonly isViolation?: boolean | undefined;
   readonly diagnostic?: Diagnostic | undefined;
   /** The wording of the JSON, if that is not the problem's text. */
-  readonly releasedMessage?: string;
+  readonly jsonMessage?: string;
   /** The name of the JUnit case, if that is not the first line of the JSON's text. */
-  readonly releasedName?: string;
+  readonly caseName?: string;
 }
 
 /** What only the HTML report draws, besides the counterexamples of the problems. */

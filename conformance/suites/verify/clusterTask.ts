@@ -30,8 +30,8 @@ export async function runClusterTask(
     gaps: {},
   };
   const source = file === undefined ? { exec: exec! } : { file };
-  const unjudged: Parameters<typeof fuzzSource>[3] = async (_, { code }) => ({ code, gaps: [] });
-  const report = await fuzzSource(source, settings, [], unjudged);
+  const unjudged: Parameters<typeof fuzzSource>[2] = async (_, { code }) => ({ code, gaps: [] });
+  const report = await fuzzSource(source, settings, unjudged);
   const { claims = [], gaps = [], strict: _, code, ...fields } = report;
   // The other shards are tasks of the same run.
   const ownGaps = gaps.filter(({ id }) => id !== 'other-shards');

@@ -287,7 +287,7 @@ function negativeControlFindings({ results, models, bail }: Run): Part[] {
       ...(couldRun ? violated('control', what, check, text) : noFindings),
       problem: {
         problem: plainError('control', text),
-        releasedName: `${check} did not reject a known-bad case: ${what}`,
+        caseName: `${check} did not reject a known-bad case: ${what}`,
       },
     };
   };
@@ -304,7 +304,7 @@ function errorFindings(
     problem: { ...errorProblem(exit, error), subject: what },
     specDirectory,
     diagnostic,
-    ...(reason !== undefined && { releasedMessage: message }),
+    ...(reason !== undefined && { jsonMessage: message }),
   };
   if (exit === 'violation') return { ...violated('property', what, what, message), problem };
   if (exit !== 'inconclusive') return { ...noFindings, errors: [exit], problem };

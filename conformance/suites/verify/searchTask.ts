@@ -133,7 +133,7 @@ export function followedBy(passed: ModelReplayResult, next: ModelReplayResult): 
   };
 }
 
-/** Searches a model with `guided.specOnly`, and reports the gaps and the fields that 0.3 had for it. */
+/** Searches a model with `guided.specOnly`, and reports it like a guided replay. */
 export async function searchSpecOnly(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
   const { specGaps, facts } = await loadGuidedModel(...projectModelInputs(taskContext));
   const limits = walkLimits(taskContext.model.row.guided!);

@@ -59,8 +59,7 @@ const outcomesByCode = new Map<number, TlcOutcome>([
   [2114, violation('deadlock')],
   [2116, violation('liveness')],
   [2104, violation('assume')],
-  // A false postcondition. Its kind is `assume` for compatibility with the reports of earlier
-  // releases.
+  // A false postcondition. Reports give it the kind `assume`.
   [2404, violation('assume')],
   [code.assertFailed, violation('assert')],
   [code.parseFailed, error('parse')],

@@ -45,7 +45,6 @@ const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
   'shard',
   'parallel',
   'offers',
-  'memoizeSteps',
   'maxFailures',
   'continue',
   'gaps',

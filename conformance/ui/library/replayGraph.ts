@@ -125,6 +125,16 @@ export function replayGraph<S>(
   binding: Binding<S>,
   options: ReplayOptions,
 ): ReplayResult & ReplayFindings {
+  // Callers pass a graph's other facts along with the options, so unknown ones cannot be refused.
+  const refused = ['memoizeSteps', 'isKnownBad', 'isNegativeControl'].find(
+    (name) => name in options,
+  );
+  if (refused !== undefined)
+    throw new UsageError(
+      'unknown-option',
+      `replayGraph has no option \`${refused}\``,
+      'Remove it.',
+    );
   const result = replayGraphGuarded(graph, binding, { ...options, ...callbacksWithText(options) });
   const { replayed, pairs } = result;
   const failures = result.failures.map(withText);

@@ -1,5 +1,6 @@
 /** The library's `verify`. It usually runs in a process of its own. */
 import { storedTier } from '../../base/limits/tiers.ts';
+import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
 import type { ProgressSink } from '../../report/text/progress.ts';
 import type { VerifyRequest } from '../../suites/verify/verify.ts';
 import { startLibraryProcess } from './startLibraryProcess.ts';
@@ -7,9 +8,10 @@ import type { VerifyResult } from './verifyResult.ts';
 
 export type { VerifyResult };
 
+// Only the command writes a baseline. A test that did would pass with every new gap.
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`, and have their defaults. */
 export interface VerifyOptions extends Omit<VerifyRequest, 'baseline' | 'tier'> {
-  /** `fast` is the earlier name of `default`. */
+  /** `default` may also be written `fast`, as in a report. */
   readonly tier: VerifyRequest['tier'] | 'default';
   /** Default: no progress is shown. */
   readonly progress: ProgressSink;
@@ -17,16 +19,41 @@ export interface VerifyOptions extends Omit<VerifyRequest, 'baseline' | 'tier'> 
   readonly environment: Readonly<Record<string, string | undefined>>;
   /**
    * Whether to run in a process of its own. Default: true, unless both `from` and `progress` are
-   * given. Every call had them up to 0.4.0, and may rely on the caller's loaders and globals.
+   * given.
    */
   readonly isolated?: boolean;
 }
+
+const optionNames = exhaustiveFieldList<VerifyOptions>()([
+  'from',
+  'config',
+  'tier',
+  'only',
+  'isTierExplicit',
+  'shard',
+  'parallel',
+  'bail',
+  'consequences',
+  'gaps',
+  'cache',
+  'record',
+  'checker',
+  'engineTimeoutMs',
+  'jar',
+  'signal',
+  'pictures',
+  'watch',
+  'progress',
+  'environment',
+  'isolated',
+]);
 
 /**
  * Runs all checks in the project configuration, like `bisim verify`. A failure is a result, not an
  * error, so a test must pass the result to `assertOk`.
  */
 export async function verify(options: Partial<VerifyOptions> = {}): Promise<VerifyResult> {
+  rejectUnknownOptions('verify', options, optionNames);
   const {
     from,
     progress,
@@ -64,7 +91,5 @@ function requestOf(options: Partial<VerifyOptions>): Omit<VerifyRequest, 'signal
     cache: request.cache ?? true,
     record: request.record ?? false,
     pictures: request.pictures ?? false,
-    // Only the command writes a baseline. A test that did would pass with every new gap.
-    baseline: undefined,
   };
 }

@@ -1,6 +1,6 @@
 /**
  * Recognizes the statements of the tests that run beside a binding in a runner's thread. They keep their
- * connections, as 0.5.0 has promised.
+ * connections.
  *
  * Invariant: A statement is judged once, by the stack on which it is given to `pg`. That must begin in a
  * test's own function, which a timer's does not, even if a test has set the timer. `pg` may send it from

@@ -60,7 +60,7 @@ export function compile(request: CompileRequest, types?: TypeSources): Compiled 
   // With its own extension, an `.mts` file would stay an ES module.
   const name = path.replace(/\.[cm]?([jt]sx?)$|$/, (_, language = 'js') => `.${language}`);
   const file = parseSource(name, source.replace(/^#!/, '//'));
-  // Released bindings that have no tsconfig rely on experimental decorators.
+  // Without a tsconfig, decorators are the experimental ones.
   const decorators = decoratorKindOf(file, path, semantics.decorators ?? 'experimental');
   const usedTypes = decorators !== undefined || request.exportsDeclarations ? types : undefined;
   const program = programOf(file, compilerOptionsOf(semantics, decorators), usedTypes);

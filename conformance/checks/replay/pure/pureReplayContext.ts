@@ -47,12 +47,6 @@ export interface ReplayOptions<Failure = ReplayFailure> {
   readonly onFailure?: ((failure: Failure) => void) | undefined;
   /** Explores pairs of model and code states even if the binding has `decode`. */
   readonly pairs?: boolean;
-  /** Has no effect: replay runs every step. */
-  readonly memoizeSteps?: boolean;
-  /** Has no effect. */
-  readonly isKnownBad?: boolean;
-  /** An earlier name of `isKnownBad`. */
-  readonly isNegativeControl?: boolean;
   /** An output array indexed by edge: replay sets 1 for each edge that the code took. */
   readonly taken?: Uint8Array;
   /** Expands only every `count`th node, to split the graph across several runs. */

@@ -253,8 +253,6 @@ export interface ReplayResult<Failure = ReplayFailure> {
   readonly pairs: number;
   /** Number of calls to the binding's actions. */
   readonly calls: number;
-  /** Never set: replay runs every step. */
-  readonly reusedSteps?: number;
   readonly perAction: readonly ActionCoverage[];
   readonly perLabel: readonly LabelCoverage[];
   readonly uncovered: readonly UncoveredEdge[];

@@ -14,8 +14,6 @@ export interface Conduct {
   pendingTimerMs: number;
   /** The longest delay of a timer that fired. */
   firedTimerMs: number;
-  /** Ignored. Programs written for 0.3 may pass it. */
-  readonly endings?: Record<string, number>;
 }
 
 /** Delays within this factor of each other may be those of one timer with jitter. */

@@ -88,7 +88,7 @@ export class Logs {
   readonly #files = new Map<Fcn, (index: number) => LogEntry>();
   /**
    * Copies of a log, and arrays inside an object, are logs only in a declared trace spec. In any
-   * other spec they are as likely to be tables, and released versions have checked them as such.
+   * other spec they are as likely to be tables.
    */
   readonly #copies: LogCopies | undefined;
 

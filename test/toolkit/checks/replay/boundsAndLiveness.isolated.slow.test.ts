@@ -131,8 +131,8 @@ describe.skipIf(!hasJava)('liveness of code that refines its spec', { timeout: 1
       Rush: () => false,
       Tick: (s) => ${tick} && void (s.tick = 1 - s.tick),
     }`;
-  const unchecked = ({ warnings = [] }: ReplayReport): string[] =>
-    warnings.filter((text) => text.startsWith('not checked'));
+  const unchecked = ({ gaps = [] }: ReplayReport): string[] =>
+    gaps.filter(({ id }) => id === 'property-unchecked-for-code').map(({ text }) => text);
 
   it(
     'holds if the code refuses only what the property does not need',

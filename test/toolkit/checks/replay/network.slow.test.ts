@@ -341,7 +341,6 @@ describe.each([
       nodes: 'nodes',
       messages: 'msgs',
       equal: Object.is,
-      memoizeSteps: true,
     });
     const decodeNode = nodeDecoder<Counter, TlaValue>(['count'], (values) => values as Counter);
     const stateOf = (nodes: Counter[]) => ({ nodes: collect(nodes) as Counter[], msgs: [] });
@@ -361,7 +360,7 @@ describe.each([
     return replayGraph(counters, binding, { ...options, parameterNames: { Tick: ['n'] } });
   };
 
-  it('take every step, even with memoizeSteps', { tags: 'full' }, () => {
+  it('take every step', { tags: 'full' }, () => {
     let callCount = 0;
     const result = replayCounters((count) => {
       callCount += 1;

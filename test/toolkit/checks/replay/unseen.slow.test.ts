@@ -171,12 +171,11 @@ describe('a replay with ignored actions', () => {
   it('reports how many steps of its traces were not run', async () => {
     const trace = traceOf(graph, { start: 0, edges: Int32Array.of(0, 1, 2, 0) });
     const traces = packTraces(graph.values, [trace], graph);
-    const { verdict, steps, warnings } = await reportOf(
-      counterBinding(overridesIgnoring('Reset')),
-      { traces },
-    );
+    const { verdict, steps, gaps } = await reportOf(counterBinding(overridesIgnoring('Reset')), {
+      traces,
+    });
     expect([verdict, steps]).toEqual(['ok', 2]);
-    expect(warnings).toMatchObject([{ summary: expect.stringContaining('steps not run: 2') }]);
+    expect(gaps?.find(({ id }) => id === 'truncated-trace')?.text).toContain('steps not run: 2');
   });
 });
 

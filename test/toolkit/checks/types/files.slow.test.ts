@@ -87,39 +87,13 @@ describe('a generated file', () => {
     },
   );
 
-  it('stays current if only comments change, or if it has the hash format of the first release', async () => {
+  it('stays current if only comments change', async () => {
     const addComments = (text: string): string =>
       `A remark.\n${text.replace('EXTENDS', '\\* "Why\nEXTENDS')}`;
     const checkStaleness = async () => [await staleTypes(root), (await runTypes(true)).exitCode];
     expect(
       await withFileContent('Voting.tla', addComments(read('Voting.tla')), checkStaleness),
     ).toEqual([[], 0]);
-    // In the file's header, `made` is a hash, and `form` is the version of its format.
-    const old = read('MCVoting.types.ts')
-      .replace(/"made":"\w+"/, `"made":"${'0'.repeat(64)}"`)
-      .replace(',"form":2', '');
-    expect(await withFileContent('MCVoting.types.ts', old, () => runTypes(true))).toMatchObject({
-      exitCode: 0,
-    });
-  });
-
-  it("stays current if it requires PlusCal's Terminating action, as in the first release", async () => {
-    const body = [
-      'VARIABLES x, pc\nvars == <<x, pc>>\nInit == x = 0 /\\ pc = "Up"',
-      'Up == pc = "Up" /\\ x\' = 1 /\\ pc\' = "Done"',
-      'Terminating == pc = "Done" /\\ UNCHANGED vars\nNext == Up \\/ Terminating',
-    ].join('\n');
-    writeFileSync(path('Ends.tla'), `---- MODULE Ends ----\n${body}\n====\n`);
-    writeFileSync(path('Ends.cfg'), 'INIT Init\nNEXT Next\n');
-    await runTypes(false, 'Ends.tla');
-    const current = read('Ends.types.ts');
-    const old = current.replace('Terminating?:', 'Terminating:').replace(',"form":2', '');
-    expect(old).not.toBe(current);
-    expect(
-      await withFileContent('Ends.types.ts', old, () => runTypes(true, 'Ends.tla')),
-    ).toMatchObject({
-      exitCode: 0,
-    });
   });
 });
 

@@ -2,9 +2,12 @@
 import { expect, it } from 'vitest';
 import {
   assertOk,
+  defineNetwork,
   fuzzCluster,
   mutateBinding,
   replayBinding,
+  replayGraph,
+  verify,
 } from '../../../../conformance/index.ts';
 import { primaryBackup } from '../../checks/fuzz/toyClusters.ts';
 import { voting } from '../../checks/replay/voting.ts';
@@ -53,17 +56,24 @@ it.each(Object.entries(checks))('%s refuses bad arguments', async (name, check) 
     await expect(call('absent.ts', options)).rejects.toMatchObject({ code: 'invalid-option' });
 });
 
-it(
-  'fuzzCluster reports a misspelt option beside a ClusterSource as a gap',
-  { tags: 'slow' },
-  async () => {
-    const { gaps } = await fuzzCluster({ cluster: primaryBackup() }, {
-      ...small,
-      rule: 'raft',
-    } as object);
-    expect(gaps).toContainEqual(expect.objectContaining({ id: 'unknown-setting', name: 'rule' }));
-  },
-);
+it('fuzzCluster refuses a misspelt option beside a ClusterSource', async () => {
+  const fuzzed = fuzzCluster({ cluster: primaryBackup() }, { rule: 'raft' } as object);
+  await expect(fuzzed).rejects.toThrow('fuzzCluster has no option `rule`');
+});
+
+it.each(['secondOpinion', 'baseline'])('verify refuses the option %s', async (name) => {
+  await expect(verify({ [name]: false })).rejects.toThrow(`verify has no option \`${name}\``);
+});
+
+it.each(['memoizeSteps', 'isKnownBad', 'isNegativeControl'])('replayGraph refuses %s', (name) => {
+  const replay = (): unknown => replayGraph({} as never, voting, { [name]: true } as never);
+  expect(replay).toThrow(`replayGraph has no option \`${name}\``);
+});
+
+it('defineNetwork refuses an unknown option', () => {
+  const options = { nodes: 'nodes', messages: 'msgs', equal: Object.is, memoizeSteps: true };
+  expect(() => defineNetwork(options as never)).toThrow('has no option `memoizeSteps`');
+});
 
 it('mutateBinding needs a file to mutate code', async () => {
   const binding = {
