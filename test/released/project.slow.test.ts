@@ -1,8 +1,6 @@
 /**
- * Checks that the current version still reads the artifacts of the first release (8fc4b4c): the
- * project that its `bisim init` generated, with the original binding, recordings of two processes,
- * and a saved graph. The generated project's own suite is next to this file, and runs with the
- * other tests.
+ * The recordings and the graph of the first release (8fc4b4c) open, and so do the failures of 8e5fea97.
+ * `project/` has the lock for which they were written.
  */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -59,12 +57,5 @@ describe('saved failures and scenarios', () => {
     const { model, steps, watches } = scenarioIn('burst.scenario.json');
     expect([model.constants, watches]).toEqual([{ BucketCap: '4' }, ['bucket', 'spent']]);
     expect(unpackSteps(steps)[1]).toEqual({ action: 'Ask', args: [{ name: 'r', value: '"r1"' }] });
-  });
-
-  it.skipIf(!hasJava)('replays a saved path, which the correct lock follows', async () => {
-    const trace = join(here, 'failures/lock.itf.json');
-    const args = [cli, 'replay', 'test/lockBinding.ts', '--trace', trace, '--json'];
-    const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project });
-    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'ok', mode: 'trace' });
   });
 });

@@ -7,10 +7,11 @@ import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../toolkit/toolchains.ts';
+import { lastRelease } from './programs.ts';
 import { installation, repository, unpack } from './unpack.ts';
 
 const folder = installation();
-beforeAll(() => unpack('bc2104fab/projects.tar.gz', folder));
+beforeAll(() => unpack(`${lastRelease}/projects.tar.gz`, folder));
 
 async function expectPass(project: string, program: string, args: string[]): Promise<void> {
   const { exitCode, all } = await execa(process.execPath, [join(repository, program), ...args], {

@@ -68,7 +68,7 @@ it.each([
   '../56a2622f/timed.schedule.json',
 ])('reads every decision of %s', (name) => {
   const { seed, decisions, timesRequests } = jsonOf(name);
-  expect(readSchedule(name, samples)).toEqual({ seed, decisions, timesRequests });
+  expect(readSchedule(name, samples)).toEqual({ file: name, seed, decisions, timesRequests });
 });
 
 it('opens the report of a race as a scenario with its schedule', () => {
