@@ -16,16 +16,7 @@ const names = z.array(z.string());
 
 const optionsSchema = z
   .looseObject({
-    mode: z.enum([
-      'edges',
-      'tours',
-      'simulate',
-      'simulation',
-      'walk',
-      'overlap',
-      'trace',
-      'guided',
-    ]),
+    mode: z.enum(['edges', 'tours', 'simulate', 'walk', 'overlap', 'trace', 'guided']),
     coverage: z.enum(['edge', 'state', 'path']),
     checker: z.enum(['engine', 'tlc', 'both', 'auto']),
     inRow: z.int().min(2),

@@ -45,10 +45,7 @@ const modelRowFields = z.strictObject({
    * `check` and `liveness` both check every property of the cfg in all states. `simulate`, `guided`
    * and `search` sample a model that is too large for that.
    */
-  mode: z.preprocess(
-    (mode) => (mode === 'simulation' ? 'simulate' : mode),
-    z.enum(['check', 'simulate', 'liveness', 'guided', 'search']),
-  ),
+  mode: z.enum(['check', 'simulate', 'liveness', 'guided', 'search']),
   /** Whether to run every transition on the code. */
   replay: z.boolean().default(false),
   /**

@@ -129,14 +129,8 @@ async function collectFromReplay(
   boundModel: BoundModel,
   options: CoverOptions,
 ): Promise<CoverageData> {
-  const mode =
-    options.mode === 'simulate' || options.mode === 'simulation' ? 'tours' : options.mode;
-  const { mode: _, traces: __, files: ___, cacheFolder: ____, ...rest } = options;
-  const {
-    report,
-    taken: takenEdges,
-    graph,
-  } = await replayBoundModel(boundModel, { ...rest, ...(mode && { mode }) });
+  const { traces: _, files: __, cacheFolder: ___, ...rest } = options;
+  const { report, taken: takenEdges, graph } = await replayBoundModel(boundModel, rest);
   const model = graph!;
   const { phases = [], claims = [], gaps = [], warnings } = report;
   for (const warning of warnings) {

@@ -22,7 +22,7 @@ const flags = {
   config: bindingConfig,
   ...modelFlags,
   mode: choice(
-    ['edges', 'tours', 'simulate', 'simulation', 'walk', 'trace'],
+    ['edges', 'tours', 'walk'],
     'What to run without --trace: edges (each transition alone), tours (paths that cover the model) or walk (random paths). The default is edges for a pure binding, and both kinds of path for a running one',
   ),
   trace: repeatable(

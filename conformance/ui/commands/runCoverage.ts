@@ -77,7 +77,7 @@ export async function runCoverage(
   return buildOutcome(results, policy, { unchecked, seconds, aborted: signal.aborted, verbose });
 }
 
-function validateArguments(paths: readonly string[], { trace, config, mode }: CoverageFlags): void {
+function validateArguments(paths: readonly string[], { trace, config }: CoverageFlags): void {
   if (paths.length === 0) {
     throw new UsageError(
       'no-binding',
@@ -88,10 +88,6 @@ function validateArguments(paths: readonly string[], { trace, config, mode }: Co
   if (paths.length > 1 && (trace !== undefined || config !== undefined)) {
     const advice = 'Pass one binding with --trace or --config, or several without them.';
     throw new UsageError('one-binding', '--trace and --config require a single binding', advice);
-  }
-  if (mode === 'simulate' || mode === 'simulation' || mode === 'trace') {
-    const advice = 'Use --mode edges, tours or walk, or pass trace files with --trace.';
-    throw new UsageError('mode', `coverage is not measured by --mode ${mode}`, advice);
   }
 }
 

@@ -47,16 +47,12 @@ function runOf(report: CheckReport, subject: string | undefined): CheckRun | und
   );
 }
 
-export function checkCommand({ spec, cfg, modelFlags }: CheckRun): string {
+function checkCommand({ spec, cfg, modelFlags }: CheckRun): string {
   return repeatCommand('check', spec, modelArguments(cfg, modelFlags));
 }
 
-export function repeatCommand(
-  commandName: string,
-  subject: string | undefined,
-  rest: readonly string[] = [],
-): string {
+function repeatCommand(commandName: string, subject: string, rest: readonly string[]): string {
   // A path that begins with a dash would be parsed as a flag.
-  const safeSubject = subject?.startsWith('-') === true ? `./${subject}` : subject;
-  return ['bisim', commandName, safeSubject ?? [], rest].flat().map(shellWord).join(' ');
+  const safeSubject = subject.startsWith('-') ? `./${subject}` : subject;
+  return ['bisim', commandName, safeSubject, ...rest].map(shellWord).join(' ');
 }

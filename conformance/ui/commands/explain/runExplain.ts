@@ -18,7 +18,6 @@ import { decodeText } from '../../../base/io/utf8.ts';
 import { problemTextWithAdvice } from '../../../report/text/problemText.ts';
 import { isError, type Problem } from '../../../results/problem.ts';
 import type { SavedProblem } from '../../../results/schemas/problem.ts';
-import { earlierProblems } from './earlierProblems.ts';
 import { explainGap, parseGapReference } from './explainGap.ts';
 import { describeVerdict, overviewOf } from './explanations.ts';
 import { repeatOf } from './repeatCommands.ts';
@@ -68,8 +67,7 @@ function explainResult(result: ReadResult): Outcome {
 }
 
 function problemsOf({ commandName, report }: ReadResult): Problem[] {
-  const saved = report.problemDetails as SavedProblem[] | undefined;
-  if (saved === undefined) return earlierProblems(commandName, report);
+  const saved = (report.problemDetails ?? []) as SavedProblem[];
   return saved.map(({ text, ...problem }) => ({
     ...problem,
     detail: { type: 'saved', text },
@@ -95,6 +93,7 @@ const bytesMax = 128 << 20;
 const stdinDescriptor = 0;
 const traceAdvice = 'Replay a trace: bisim replay BINDING --trace FILE.';
 const defaultAdvice = 'Pass the saved JSON output of a subcommand: bisim check SPEC --json > FILE.';
+const repeatAdvice = 'Repeat its command with --json, and explain that output.';
 
 interface ReadResult {
   readonly commandName: ReportingCommand;
@@ -120,6 +119,8 @@ async function readResult(path: string, cwd: string): Promise<ReadResult> {
     );
   const schema = await reportSchema(commandName);
   const { success, data, error } = schema.safeParse(json);
+  if (success && isUnexplainedFailure(data))
+    return rejectInput(name, 'a report of a failure without `problemDetails`', repeatAdvice);
   if (success) return { commandName, report: data };
   const { path: issuePath = [], message = '' } = error.issues[0] ?? {};
   const location = issuePath.length === 0 ? '' : ` at ${issuePath.map(String).join('.')}`;
@@ -134,6 +135,10 @@ function readResultText(path: string, cwd: string): string {
   const file = requireFile(resolve(cwd, path), 'result', defaultAdvice);
   if (statSync(file).size > bytesMax) rejectInput(path, 'too large to be a result');
   return decodeText(readDecompressed(file, path), path);
+}
+
+function isUnexplainedFailure({ verdict, problemDetails }: ReadResult['report']): boolean {
+  return (verdict === 'violation' || verdict === 'error') && problemDetails === undefined;
 }
 
 function parse(text: string, name: string): unknown {

@@ -64,7 +64,7 @@ export function readResultFile(file: string, cwd: string): ResultFile {
   if (explore.length === 0) {
     const cluster = failedCluster(json, file);
     if (cluster !== undefined) return { cluster };
-    const advice = 'Open the spec itself. If an older version wrote the file, repeat its command.';
+    const advice = 'Open the spec itself, or repeat the failing command with --json.';
     throwBadResult(file, 'contains no failure with steps to explore', advice);
   }
   return { scenarios: explore.map((each) => validateScenario(each, file)), directory: cwd };

@@ -120,7 +120,7 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
   // The cache key includes the simulated traces, because the jar, seed and length do not determine
   // them.
   it('is run again if the spec or its cfg changed, in simulation mode too', async () => {
-    const simulation = { mode: 'simulation', num: 5, depth: 12 } as const;
+    const simulation = { mode: 'simulate', num: 5, depth: 12 } as const;
     const spec = toyFiles['specs/Register.tla'];
     for (const options of [{}, simulation]) {
       project.write({ 'specs/Register.tla': spec });

@@ -128,7 +128,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     project.write({ 'src/register.ts': registerSource });
   });
 
-  for (const mode of ['tours', 'walk', 'simulate', 'simulation'] as const) {
+  for (const mode of ['tours', 'walk', 'simulate'] as const) {
     it(`runs mode ${mode} on pure and on running code`, { tags: 'full' }, async () => {
       for (const binding of ['test/register.ts', 'test/running.ts']) {
         const report = await replayInProcess(binding, { mode, num: 5, steps: 300, depth: 40 });

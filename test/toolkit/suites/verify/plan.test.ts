@@ -178,6 +178,6 @@ describe('--only', () => {
   });
 });
 
-it('accepts the mode "simulation" as an alias of "simulate"', () => {
-  expect(modelOf('Walked', { mode: 'simulation' }).row.mode).toBe('simulate');
+it('refuses the mode "simulation", and names "simulate"', () => {
+  expect(() => modelOf('Walked', { mode: 'simulation' })).toThrow('simulate');
 });

@@ -22,6 +22,7 @@ it.each([
   ['verify --second-opinion', 'did you mean --checker?'],
   ['replay a.ts --memoize-steps', 'No flag registered for --memoize-steps'],
   ['verify --tier fast', '(first|rest|default|long)'],
+  ['replay a.ts --mode simulation', '(edges|tours|simulate|walk|'],
   ['init --parallel 2', 'No flag registered for --parallel\n'],
   ['linearize a.jsonl --timeout soon', 'soon is not a valid duration'],
   ['verify --worker 1', 'did you mean --workers?'],

@@ -50,7 +50,7 @@ it.each(Object.entries(checks))('%s refuses bad arguments', async (name, check) 
     { gaps: { strcit: true } },
     { gaps: { accept: { 'hidden-variable': 'The code has no such state.' } } },
     name === 'mutateBinding' ? { max: -1 } : { shard: { index: 2, count: 2 } },
-    ...(name === 'replayBinding' ? [{ mode: 'edge' }] : []),
+    ...(name === 'replayBinding' ? [{ mode: 'edge' }, { mode: 'simulation' }] : []),
   ];
   for (const options of invalid)
     await expect(call('absent.ts', options)).rejects.toMatchObject({ code: 'invalid-option' });

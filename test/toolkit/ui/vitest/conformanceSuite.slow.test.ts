@@ -159,6 +159,25 @@ conformanceSuite({ ...lock, init: () => { throw new Error('unwritten'); } });
   );
 });
 
+it.skipIf(!hasJava)(
+  'fails if it is to check histories on single edges',
+  async () => {
+    const test = `import { conformanceSuite } from 'bisim/vitest';
+import { lock } from './lockBinding.ts';
+conformanceSuite(lock, { histories: 'kv' });
+`;
+    write('test/histories.test.ts', test);
+    try {
+      const { stdout } = await waitForExit(startVitest(['run', 'histories']));
+      expect(stdout).toMatch(/× .* histories are linearizable.*\n.*known in advance/);
+      expect(stdout).toMatch(/Tests +1 failed/);
+    } finally {
+      rmSync(path('test/histories.test.ts'));
+    }
+  },
+  180_000,
+);
+
 describe.skipIf(!hasJava)('in guided mode', () => {
   it('passes correct code as not exhaustive, and shows the shrunk failure of faulty code', async () => {
     const test = `import { conformanceSuite } from 'bisim/vitest';

@@ -48,7 +48,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
   });
 
   it('sends the picked values in simulated behaviours too', { tags: 'full' }, async () => {
-    const { report } = await mail.replay(adapter(), '--mode', 'simulation', '--num', '20');
+    const { report } = await mail.replay(adapter(), '--mode', 'simulate', '--num', '20');
     expect(report).toMatchObject({ verdict: 'ok', paths: 20 });
   });
 
