@@ -24,7 +24,7 @@ export const testableTypes: ReadonlyMap<string, string> = new Map([
   ['list', 'L'],
   ['struct', 'M'],
   ['tuple', 'M'],
-  // DynamoDB's own type names. Earlier releases of triad accepted them, so they remain valid.
+  // DynamoDB's own type names.
   ['number', 'N'],
   ['binary', 'B'],
   ['map', 'M'],

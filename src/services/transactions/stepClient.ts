@@ -11,7 +11,7 @@
 import { ValidationError } from '../../item/validationError.ts';
 import { readRange } from '../../storage/rangeText.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { DiskFull, OutcomeUnknown, Unavailable } from '../requests/client.ts';
+import { DiskFull, OutcomeUnknown } from '../requests/client.ts';
 import { diskFullReason } from '../requests/diskFullText.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import { changeBytesMax } from '../requests/requestLimits.ts';
@@ -175,10 +175,6 @@ export class StepClient {
     const change = encodeSteps(batch.map(({ text }) => text));
     // The answers come back as JSON, in the field in which an ordinary change returns the old item.
     const { seen: answersJson } = await this.#items.change(stepsKey, change, group);
-    if (answersJson === null)
-      throw new Unavailable(
-        `the leader of group ${group} does not support transactions: upgrade it to this version`,
-      );
     const answers = parseAnswers(answersJson ?? '[]');
     for (const [i, { resolve }] of batch.entries())
       if (answers[i]?.kind !== 'again') resolve(answers[i]);

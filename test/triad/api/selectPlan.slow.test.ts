@@ -117,7 +117,7 @@ it.each([
   ['an alternative of another type', "p = 1 AND s IN [1, 'a']", '11'],
   ['a sort key or a filter', 'p = 1 AND (s = 1 OR x = 0)', '11,12,15'],
   ['two filters on one partition', 'p = 1 AND x = 0 OR p = 1 AND x = 1', '12,13,15'],
-])('accepts %s, as earlier releases do', async (_, where, expected) => {
+])('accepts %s', async (_, where, expected) => {
   expect(await labelsOf(where)).toBe(expected);
 });
 

@@ -189,6 +189,18 @@ it('cancels a transaction if one of its tables has no capacity left', async () =
   expect((await send('Scan', { TableName: 'rich', ConsistentRead: true })).json['Count']).toBe(0);
 });
 
+it('serves a transaction that costs more than the ceiling of its one partition', async () => {
+  const TableName = 'beyond';
+  await createProvisionedTable(TableName, 10);
+  // Each item costs about 600 of a partition's 1,000 units a second.
+  const TransactItems = ['a', 'b', 'c'].map((k) => ({
+    Put: { TableName, Item: itemOf(k, 300_000) },
+  }));
+  expect((await send('TransactWriteItems', { TransactItems })).status).toBe(200);
+  const { json } = await send('PutItem', { TableName, Item: itemOf('d') });
+  expect(json['__type']).toMatch('ProvisionedThroughputExceededException');
+});
+
 it('acknowledges a transaction retried with its token, even if the write capacity is exhausted', async () => {
   await createProvisionedTable('spent', 1);
   const request = {
