@@ -11,9 +11,6 @@
  *   state), which supersedes (covers) its earlier damage.
  * - A "doubt" record says that a group resumed from the records before its damage, and is "in
  *   doubt": it may have lost durable entries. A cover record for the same position ends the doubt.
- *
- * Earlier versions ignore doubt records. They keep such a group out of service if another record
- * shows that the lost record was that group's, and otherwise treat the group as undamaged.
  */
 import { readUint64, writeUint64 } from '../fileFormat.ts';
 import type { Damage, LogEntry } from './log.ts';

@@ -95,15 +95,19 @@ export class InboundConnection {
   /** Each connection asks anew, because the peer may have restarted in another version. */
   #holdUntilIdentified(heldFrames: (() => void)[]): void {
     this.#heldFrames = heldFrames;
-    void this.#handshakes.checkVersion(this.hello.from).then((reason) => {
-      this.#heldFrames = undefined;
-      if (reason !== undefined) {
-        this.#isHandshakeRejected = true;
-        return this.#link.close(reason);
-      }
-      this.#isIdentified = true;
-      for (const redeliver of heldFrames) redeliver();
-    });
+    const close = (reason: string): void => {
+      this.#isHandshakeRejected = true;
+      this.#link.close(reason);
+    };
+    this.#handshakes.checkVersion(this.hello.from).then(
+      (reason) => {
+        this.#heldFrames = undefined;
+        if (reason !== undefined) return close(reason);
+        this.#isIdentified = true;
+        for (const redeliver of heldFrames) redeliver();
+      },
+      ({ message }: Error) => close(message),
+    );
   }
 
   #acceptHandshake(peerHandshake: HandshakeInfo): void {

@@ -54,8 +54,9 @@ function groupStatusOf(world: World, node: string, holding: Holding): GroupStatu
     round: 1,
     logBallot: { epoch: 1, round: 1, replica: 'n1-1' },
     log: copied,
-    base: 0,
-    commit: copied,
+    // The spec does not resume from a removed replica, so the log that follows one is truncated.
+    base: holding === 'member' ? 1 : 0,
+    commit: holding === 'removed' ? 0 : copied,
     ...(serving && { silent: namesOf(silent), stalled: namesOf(stalled) }),
   };
 }
