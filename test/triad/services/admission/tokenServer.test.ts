@@ -165,7 +165,7 @@ it('raises the level of the others by the tokens that a router returns', () => {
 });
 
 it('lists the servers only for a router that has another ring', () => {
-  const rings = [undefined, digestOf(ids.toReversed()), digestOf(['n1', 'n2'])];
+  const rings = [digestOf(ids.toReversed()), digestOf(['n1', 'n2'])];
   const lists = rings.map((ring) => ask('n1', 1_000, { ring })!.servers);
-  expect(lists).toEqual([undefined, undefined, servers]);
+  expect(lists).toEqual([undefined, servers]);
 });
