@@ -69,7 +69,7 @@ export interface ProjectContent {
   readonly packages?: Readonly<Record<string, string>>;
 }
 
-export function init({ kind = 'pure', ...options }: InitOptions): Outcome {
+export async function init({ kind = 'pure', ...options }: InitOptions): Promise<Outcome> {
   const example = projectExamples[kind];
   const layout = layoutOf(options);
   const files = fitExample(readTemplates(example.files), layout);
@@ -83,11 +83,11 @@ export function layoutOf({ folder: target, cwd }: Omit<InitOptions, 'kind'>): La
   return planLayout(folder);
 }
 
-export function writeProject(
+export async function writeProject(
   options: Omit<InitOptions, 'kind'>,
   content: ProjectContent,
   layout = layoutOf(options),
-): Outcome {
+): Promise<Outcome> {
   const { laterFiles = [], isAddition = false, packages = {} } = content;
   const { cwd, version } = options;
   const { host, test, tsconfigs } = layout;
@@ -105,7 +105,7 @@ export function writeProject(
     ...content.files,
     ...(test && { [test.path]: test.text }),
     ...(needsWorkflow && { [workflowPath]: workflow.text }),
-    ...(lacksToolkit && needs(tarball) && { [tarball]: packTarball(toolkitFolder()) }),
+    ...(lacksToolkit && needs(tarball) && { [tarball]: await packTarball(toolkitFolder()) }),
   };
   rejectExistingFiles(folder, [...Object.keys(example), ...laterFiles]);
   const tools = configFilesFor(folder, toolConfigFilesOf(layout));

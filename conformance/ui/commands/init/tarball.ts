@@ -6,9 +6,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { packTar } from 'modern-tar';
 import { UsageError } from '../../../base/errors/usageError.ts';
 
-const blockBytes = 512;
 const alwaysPacked = ['package.json', 'README.md', 'LICENSE'];
 
 /**
@@ -71,37 +71,16 @@ function rejectStaleBundles(root: string): void {
   );
 }
 
-/** A POSIX ustar entry. Its owner and time are fixed, so that equal files give an equal tarball. */
-function tarEntry(path: string, content: Buffer): Buffer[] {
-  const header = Buffer.alloc(blockBytes);
-  const octal = (value: number, digits: number): string => value.toString(8).padStart(digits, '0');
-  const slash = path.lastIndexOf('/');
-  const fields = {
-    name: [0, path.slice(slash + 1)],
-    mode: [100, octal(0o644, 7)],
-    user: [108, octal(0, 7)],
-    group: [116, octal(0, 7)],
-    size: [124, octal(content.length, 11)],
-    time: [136, octal(Date.UTC(2000, 0) / 1000, 11)],
-    checksum: [148, ' '.repeat(8)],
-    type: [156, '0'],
-    magic: [257, 'ustar'],
-    version: [263, '00'],
-    folder: [345, path.slice(0, slash)],
-  } as const;
-  for (const [offset, text] of Object.values(fields)) header.write(text, offset);
-  const checksum = header.reduce((sum, byte) => sum + byte, 0);
-  header.write(`${octal(checksum, 6)}\0`, fields.checksum[0]);
-  const padding = (blockBytes - (content.length % blockBytes)) % blockBytes;
-  return [header, content, Buffer.alloc(padding)];
-}
+/** The time is fixed, so that equal files give an equal tarball. */
+const mtime = new Date(Date.UTC(2000, 0));
 
 /** An npm tarball of the package in the folder `root`. */
-export function packTarball(root: string): Buffer {
+export async function packTarball(root: string): Promise<Buffer> {
   completeBuild(root);
   rejectStaleBundles(root);
-  const entries = packedFiles(root).flatMap((path) =>
-    tarEntry(`package/${path}`, readFileSync(join(root, path))),
-  );
-  return gzipSync(Buffer.concat([...entries, Buffer.alloc(2 * blockBytes)]));
+  const entries = packedFiles(root).map((path) => {
+    const body = readFileSync(join(root, path));
+    return { header: { name: `package/${path}`, size: body.length, mode: 0o644, mtime }, body };
+  });
+  return gzipSync(await packTar(entries));
 }

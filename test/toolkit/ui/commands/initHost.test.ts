@@ -11,13 +11,13 @@ afterAll(() => rmSync(parent, { recursive: true, force: true }));
 
 type Files = Record<string, string | object>;
 
-function initIn(files: Files, folder = '.') {
+async function initIn(files: Files, folder = '.') {
   const cwd = mkdtempSync(join(parent, 'host-'));
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(cwd, path)), { recursive: true });
     writeFileSync(join(cwd, path), typeof content === 'string' ? content : JSON.stringify(content));
   }
-  const report = initReportSchema.parse(init({ folder, cwd, version: '0.0.0' }).report);
+  const report = initReportSchema.parse((await init({ folder, cwd, version: '0.0.0' })).report);
   const read = (path: string): string => readFileSync(join(cwd, folder, path), 'utf8');
   return { ...report, notes: report.notes.join('\n'), read };
 }
@@ -35,8 +35,8 @@ describe('the test', () => {
     ['nyc mocha', 'test/test-app.js', 'test/test-bisim.js', '.timeout(', 'test'],
     ['mocha -r tsx test/*.ts', 'test/app.ts', 'test/bisim.ts', "from 'bisim'", 'specs'],
     ['node --test', 'test/app.test.mjs', 'test/bisim.test.mjs', "from 'node:test'", 'specs'],
-  ])('under %s imitates %s', (script, existing, path, text, bindingFolder) => {
-    const { written, read, next } = initIn({ ...manifest(script), [existing]: aTest });
+  ])('under %s imitates %s', async (script, existing, path, text, bindingFolder) => {
+    const { written, read, next } = await initIn({ ...manifest(script), [existing]: aTest });
     expect(read(path)).toContain(text);
     expect(written).toContain(`${bindingFolder}/lockBinding.ts`);
     expect(read('bisim.config.ts')).toContain(`'${bindingFolder}/lockBinding.ts'`);
@@ -54,25 +54,25 @@ describe('the test', () => {
       'src/bisim.spec.ts',
     ],
     [manifest('', { scripts: { test: 'npm run unit', unit: 'jest' } }), 'test/bisim.test.js'],
-  ])('follows the settings of a project without tests: %j', (files, path) => {
-    expect(initIn(files).written).toContain(path);
+  ])('follows the settings of a project without tests: %j', async (files, path) => {
+    expect((await initIn(files)).written).toContain(path);
   });
 
-  it('must be added to a command that lists its files', () => {
-    const { notes } = initIn({ ...manifest('mocha test/app.js'), 'test/app.js': aTest });
+  it('must be added to a command that lists its files', async () => {
+    const { notes } = await initIn({ ...manifest('mocha test/app.js'), 'test/app.js': aTest });
     expect(notes).toContain('add test/bisim.js');
   });
 
-  it('is replaced by the command under an unknown runner', () => {
-    expect(initIn(manifest('ava')).next).toContain(
+  it('is replaced by the command under an unknown runner', async () => {
+    expect((await initIn(manifest('ava'))).next).toContain(
       "npm pkg set scripts.test='ava && bisim verify'",
     );
   });
 });
 
 describe('a tsconfig', () => {
-  it('that would build the new files gets a whole list to exclude, with what it inherits', () => {
-    const { notes } = initIn({
+  it('that would build the new files gets a whole list to exclude, with what it inherits', async () => {
+    const { notes } = await initIn({
       ...manifest('jest'),
       'config/base.json': { exclude: ['../dist'] },
       'tsconfig.json': { extends: './config/base.json' },
@@ -87,21 +87,23 @@ describe('a tsconfig', () => {
     [{ module: 'commonjs' }, "'../src/lock'"],
     [{ module: 'NodeNext' }, "'../src/lock.js'"],
     [{ module: 'nodenext', allowImportingTsExtensions: true }, "'../src/lock.ts'"],
-  ])('with %j imports %s', (compilerOptions, specifier) => {
-    const { read } = initIn({ ...manifest('jest'), 'tsconfig.json': { compilerOptions } });
+  ])('with %j imports %s', async (compilerOptions, specifier) => {
+    const { read } = await initIn({ ...manifest('jest'), 'tsconfig.json': { compilerOptions } });
     expect(read('test/lockBinding.ts')).toContain(specifier);
   });
 
   it.each(['{ "extends": "./tsconfig.json" }', '{ "compilerOptions": {'])(
     'that is broken is named: %s',
-    (text) => {
-      expect(() => initIn({ ...manifest('jest'), 'tsconfig.json': text })).toThrow('tsconfig.json');
+    async (text) => {
+      await expect(initIn({ ...manifest('jest'), 'tsconfig.json': text })).rejects.toThrow(
+        'tsconfig.json',
+      );
     },
   );
 });
 
-it("takes the runner, the package manager, the linter and bisim from a workspace's root", () => {
-  const { next, notes, read, written } = initIn(
+it("takes the runner, the package manager, the linter and bisim from a workspace's root", async () => {
+  const { next, notes, read, written } = await initIn(
     {
       ...manifest('jest'),
       'pnpm-workspace.yaml': '',
@@ -120,19 +122,21 @@ it.each([
   [{ packageManager: 'pnpm@10.1.0' }, 'pnpm add --save-dev --workspace-root vitest'],
   [{ packageManager: 'yarn@1.22.0' }, 'yarn add --dev -W vitest'],
   [{ packageManager: 'yarn@4.1.0' }, 'yarn add --dev vitest'],
-])('adds packages to the root of a workspace with %j', (fields, command) => {
-  const { next } = initIn(manifest('', { ...fields, scripts: {}, workspaces: ['packages/*'] }));
+])('adds packages to the root of a workspace with %j', async (fields, command) => {
+  const { next } = await initIn(
+    manifest('', { ...fields, scripts: {}, workspaces: ['packages/*'] }),
+  );
   expect(next).toContainEqual(expect.stringContaining(command));
 });
 
-it('does not send a project of Yarn to npm for its scripts', () => {
-  const { next, notes } = initIn(manifest('jest', { packageManager: 'yarn@4.1.0' }));
+it('does not send a project of Yarn to npm for its scripts', async () => {
+  const { next, notes } = await initIn(manifest('jest', { packageManager: 'yarn@4.1.0' }));
   expect(next.join()).not.toContain('npm');
   expect(notes).toContain('"verify": "bisim verify"');
 });
 
-it('lists the future baseline for a formatter to ignore', () => {
-  const { notes } = initIn({ ...manifest('jest'), '.prettierrc': '{}' });
+it('lists the future baseline for a formatter to ignore', async () => {
+  const { notes } = await initIn({ ...manifest('jest'), '.prettierrc': '{}' });
   expect(notes).toMatch(/\.prettierignore[^]*bisim\.baseline\.json/);
 });
 
@@ -145,15 +149,17 @@ it.each<[string, Files, boolean]>([
     { ...manifest('jest'), 'yarn.lock': '', '.yarnrc.yml': 'nodeLinker: "node-modules"\r\n' },
     false,
   ],
-])("sets Yarn's linker only under Plug'n'Play: %s", (_, files, isNeeded) => {
-  expect(initIn(files).next.includes('yarn config set nodeLinker node-modules')).toBe(isNeeded);
+])("sets Yarn's linker only under Plug'n'Play: %s", async (_, files, isNeeded) => {
+  expect((await initIn(files)).next.includes('yarn config set nodeLinker node-modules')).toBe(
+    isNeeded,
+  );
 });
 
 it.each([
   ['*.tgz\n', true],
   ['*.tgz\n!bisim.tgz\n', false],
   ['*.log\n', false],
-])('says whether Git ignores the tarball under %j', (rules, isIgnored) => {
-  const { notes } = initIn({ ...manifest('jest'), 'bisim.tgz': '', '.gitignore': rules });
+])('says whether Git ignores the tarball under %j', async (rules, isIgnored) => {
+  const { notes } = await initIn({ ...manifest('jest'), 'bisim.tgz': '', '.gitignore': rules });
   expect(notes.includes('git add --force bisim.tgz')).toBe(isIgnored);
 });

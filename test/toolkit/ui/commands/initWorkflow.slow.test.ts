@@ -32,11 +32,11 @@ function repository(): string {
 }
 
 /** Runs `init` in a project that has bisim installed, so that it need not be packed. */
-function initIn(cwd: string, folder: string, lockfile = 'package-lock.json') {
+async function initIn(cwd: string, folder: string, lockfile = 'package-lock.json') {
   mkdirSync(join(cwd, folder), { recursive: true });
   writeFileSync(join(cwd, folder, 'package.json'), '{"dependencies":{"bisim":"file:bisim.tgz"}}');
   writeFileSync(join(cwd, folder, lockfile), '');
-  const { report, text } = init({ folder, cwd, version: '0.0.0' });
+  const { report, text } = await init({ folder, cwd, version: '0.0.0' });
   const workflow = readFileSync(join(cwd, folder, workflowPath), 'utf8');
   return { ...initReportSchema.parse(report), text, workflow };
 }
@@ -66,26 +66,26 @@ function followAdvice(cwd: string, { text, next }: { text: string; next: string[
 describe('the workflow of init', () => {
   const template = readTemplate({ template: 'project/npm', path: workflowPath });
 
-  it('stays in place outside a repository', () => {
-    const { workflow, workflowMove, notes } = initIn(emptyFolder(), 'protocol');
+  it('stays in place outside a repository', async () => {
+    const { workflow, workflowMove, notes } = await initIn(emptyFolder(), 'protocol');
     expect([workflow, workflowMove, notes]).toEqual([template, undefined, []]);
   });
 
-  it('stays in place at the root of a repository, even inside another', () => {
+  it('stays in place at the root of a repository, even inside another', async () => {
     const root = repository();
     mkdirSync(join(root, 'submodule'));
     writeFileSync(join(root, 'submodule/.git'), 'gitdir: ../.git/modules/submodule\n');
     for (const folder of ['.', 'submodule']) {
-      const { workflow, workflowMove } = initIn(root, folder);
+      const { workflow, workflowMove } = await initIn(root, folder);
       expect([workflow, workflowMove]).toEqual([template, undefined]);
     }
   });
 
   it.each(['package-lock.json', 'pnpm-lock.yaml'])(
     'is written for a subfolder with a %s, and nothing is written outside it',
-    (lockfile) => {
+    async (lockfile) => {
       const root = repository();
-      const { workflow, workflowMove } = initIn(root, 'packages/lock', lockfile);
+      const { workflow, workflowMove } = await initIn(root, 'packages/lock', lockfile);
       expect(pathsIn(workflow)).toEqual({
         directory: './packages/lock',
         lockfiles: [`**/${lockfile}`],
@@ -99,20 +99,22 @@ describe('the workflow of init', () => {
     },
   );
 
-  it('belongs at the root of a worktree, whose .git is a file', () => {
+  it('belongs at the root of a worktree, whose .git is a file', async () => {
     const worktree = join(repository(), 'worktree');
     mkdirSync(worktree);
     writeFileSync(join(worktree, '.git'), 'gitdir: ../.git/worktrees/worktree\n');
-    const { workflow, workflowMove } = initIn(worktree, 'lock');
+    const { workflow, workflowMove } = await initIn(worktree, 'lock');
     expect(pathsIn(workflow).directory).toBe('./lock');
     expect(workflowMove?.to).toBe(join(worktree, '.github/workflows/conformance-lock.yml'));
   });
 
-  it('belongs to the repository that a symbolic link leads into', () => {
+  it('belongs to the repository that a symbolic link leads into', async () => {
     const [root, elsewhere] = [repository(), emptyFolder()];
     mkdirSync(join(root, 'packages'));
     symlinkSync(join(root, 'packages'), join(elsewhere, 'link'));
-    expect(pathsIn(initIn(elsewhere, 'link/lock').workflow).directory).toBe('./packages/lock');
+    expect(pathsIn((await initIn(elsewhere, 'link/lock')).workflow).directory).toBe(
+      './packages/lock',
+    );
   });
 
   it.each<[name: string, directory?: string, glob?: string]>([
@@ -124,9 +126,9 @@ describe('the workflow of init', () => {
     ['[id]*?\\', '[id]*?\\', '[[]id][*][?]\\\\'],
     ['a\n    path: b', 'a\n    path: b', 'a?    path: b'],
     ['${{ github.sha }}', "${{ '${{' }} github.sha }}"],
-  ])('keeps the folder name %j as text', (name, directory = name, glob = directory) => {
+  ])('keeps the folder name %j as text', async (name, directory = name, glob = directory) => {
     const root = repository();
-    const result = initIn(root, name);
+    const result = await initIn(root, name);
     expect(pathsIn(result.workflow)).toMatchObject({
       directory: `./${directory}`,
       actionPaths: [`./${glob}/.bisim-cache`, `./${glob}/reports/`],
@@ -135,18 +137,21 @@ describe('the workflow of init', () => {
     expect(readFileSync(result.workflowMove!.to, 'utf8')).toBe(result.workflow);
   });
 
-  it('is not moved onto the workflow of another project', () => {
+  it('is not moved onto the workflow of another project', async () => {
     const root = repository();
-    followAdvice(root, initIn(root, 'a/b'));
-    const { workflowMove } = initIn(root, 'a-b');
+    followAdvice(root, await initIn(root, 'a/b'));
+    const { workflowMove } = await initIn(root, 'a-b');
     expect(workflowMove?.to).toBe(join(root, '.github/workflows/conformance-a-b-2.yml'));
   });
 
-  it('is not written again by an addition, once it has been moved', () => {
+  it('is not written again by an addition, once it has been moved', async () => {
     const root = repository();
-    followAdvice(root, initIn(root, 'lock'));
+    followAdvice(root, await initIn(root, 'lock'));
     const addition = { files: { 'more.txt': '' }, isAddition: true, notes: [], bisimCommands: [] };
-    const { report } = writeProject({ folder: 'lock', cwd: root, version: '0.0.0' }, addition);
+    const { report } = await writeProject(
+      { folder: 'lock', cwd: root, version: '0.0.0' },
+      addition,
+    );
     expect(report).not.toHaveProperty('workflowMove');
     expect(existsSync(join(root, 'lock', workflowPath))).toBe(false);
   });
