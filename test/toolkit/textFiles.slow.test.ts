@@ -3,12 +3,12 @@
  * or without a byte order mark and CRLF. Anything else is refused by name, because a lenient decoder
  * would merge Zoé and Zoë. `test/triad/textFiles.test.ts` has triad's files.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { UsageError } from '../../conformance/base/errors/usageError.ts';
 import { readTsconfig } from '../../conformance/base/userCode/tsconfig.ts';
 import { readBands } from '../../conformance/checks/linearize/bands.ts';
@@ -20,7 +20,7 @@ import { readModels, readMutants } from '../../conformance/project/config/manife
 import { readResultFile } from '../../conformance/ui/explore/results/readResultFile.ts';
 import { otherEncodings, utf8Encodings } from '../encodings.ts';
 import { runInProcess } from './runInProcess.ts';
-import { toyFiles, toyModel, ToyProject } from './toyProject.ts';
+import { toyFiles, toyModel, ToyProject, waitForExit } from './toyProject.ts';
 
 const deskSpec = `---- MODULE Desk ----
 VARIABLE holder
@@ -329,6 +329,14 @@ describe.each(Object.entries(kinds))('%s', (_title, kind) => {
     expect(output).toContain('Save it as UTF-8');
     expect(exitCode).toBe(2);
   });
+});
+
+it('stops decoding expressions at :quit, although the pipe stays open', async () => {
+  const env = { ...process.env, BISIM_CACHE: toy.cache };
+  const child = spawn(process.execPath, [cli, 'eval', 'Desk.tla'], { cwd: toy.root, env });
+  onTestFinished(() => void child.kill());
+  child.stdin.write('"Zoé"\n:quit\n');
+  expect(await waitForExit(child)).toMatchObject({ exitCode: 0, stdout: '"Zoé"\n' });
 });
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');

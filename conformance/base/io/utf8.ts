@@ -104,5 +104,5 @@ export async function* decodeChunks(
   }
 }
 
-/** Decodes the start of a file only to choose its reader, which refuses what is not UTF-8. */
-export const previewText = (start: Uint8Array): string => new TextDecoder().decode(start);
+/** Decodes leniently, to recognize or quote a file. No value that is checked may come from this. */
+export const previewText = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);

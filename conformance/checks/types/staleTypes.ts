@@ -9,6 +9,7 @@ import { z } from 'zod';
 import type { SpecFiles } from '../../project/config/specFiles.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
+import { previewText } from '../../base/io/utf8.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { significantText } from '../../tla/modules/significantText.ts';
@@ -148,7 +149,7 @@ export async function findGeneratedFiles(root: string): Promise<string[]> {
     if (entry.isDirectory() && !skippedDirectories.has(entry.name)) {
       found.push(...(await findGeneratedFiles(path)));
     } else if (entry.isFile() && entry.name.endsWith(generatedFileSuffix)) {
-      if (readHeader(await readFile(path, 'utf8')) !== undefined) found.push(path);
+      if (readHeader(previewText(await readFile(path))) !== undefined) found.push(path);
     }
   }
   return found;
@@ -166,7 +167,7 @@ export async function findStaleFiles(
 ): Promise<readonly StaleTypes[]> {
   const stale: StaleTypes[] = [];
   for (const path of paths) {
-    const text = await readFile(path, 'utf8');
+    const text = previewText(await readFile(path));
     const reason = stalenessReason(path, text);
     if (reason !== undefined)
       stale.push({ path, reason, repeat: regenerateCommand(root, path, text) });
@@ -178,7 +179,7 @@ export async function findStaleFiles(
 export async function findGeneratedFilesOfSpec(root: string, module: string): Promise<string[]> {
   const matches: string[] = [];
   for (const path of await findGeneratedFiles(resolve(root))) {
-    const header = readHeader(await readFile(path, 'utf8'));
+    const header = readHeader(previewText(await readFile(path)));
     const spec = typeof header === 'object' ? resolve(dirname(path), header.spec) : undefined;
     if (spec === resolve(module)) matches.push(path);
   }

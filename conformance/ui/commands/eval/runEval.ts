@@ -93,16 +93,14 @@ async function answerLines(
     if (printsText) printAnswer(answer, isTerminal);
   };
   const historyFile = join(cacheFolder('eval', environment), 'history');
-  await new Prompt(evaluator, {
-    input: process.stdin.isTTY
-      ? process.stdin
-      : Readable.from(decodeChunks(process.stdin, 'the standard input')),
-    output,
-    isTerminal,
-    historyFile,
-    signal,
-    onAnswer,
-  }).run();
+  const { stdin } = process;
+  const input = stdin.isTTY ? stdin : Readable.from(decodeChunks(stdin, 'the standard input'));
+  try {
+    await new Prompt(evaluator, { input, output, isTerminal, historyFile, signal, onAnswer }).run();
+  } finally {
+    // After `:quit`, a pending read of an open pipe would keep the process alive.
+    if (input !== stdin) for (const stream of [input, stdin]) stream.destroy();
+  }
   signal.throwIfAborted();
   // A mistake that the user has seen at the prompt does not fail the command.
   const reported =

@@ -65,6 +65,15 @@ describe('a generated file', () => {
     );
   });
 
+  it('is recognized and current with a byte order mark and CRLF', async () => {
+    const saved = `\ufeff${read('MCVoting.types.ts').replaceAll('\n', '\r\n')}`;
+    await withFileContent('MCVoting.types.ts', saved, async () => {
+      expect(await findGeneratedFiles(root)).toEqual([path('MCVoting.types.ts')]);
+      expect(await staleTypes(root)).toEqual([]);
+      expect((await runTypes(true)).exitCode).toBe(0);
+    });
+  });
+
   it.each([
     ['Voting.tla', (text: string) => text.replace('"answer"}', '"answer", "nack"}')],
     ['MCVoting.tla', (text: string) => text.replace('{1, 2}', '{1, 2, 3}')],
