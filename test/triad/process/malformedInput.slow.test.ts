@@ -13,6 +13,8 @@ import { writeHello } from '../../../src/services/requests/hello.ts';
 import type { Hello } from '../../../src/services/requests/hello.ts';
 import { writeMessage } from '../../../src/services/replica/messageCodec.ts';
 import type { NodeEntry } from '../../../src/services/region/regionConfig.ts';
+import { encodeHandshake } from '../../../src/services/node/links/handshakeFrame.ts';
+import { buildHandshakeInfo } from '../../../src/services/region/handshakeInfo.ts';
 import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import { writeRequest } from '../../../src/services/requests/requestCodec.ts';
 import { ByteWriter } from '../../../src/platform/bytes.ts';
@@ -53,6 +55,12 @@ const encodeFrame = (write: (writer: ByteWriter) => void): Buffer => {
 
 const retireRequest = { kind: 'retire', replica: 'n1-1', epoch: 1 } as const;
 const peerId = (): string => (node.id === 'n1' ? 'n2' : 'n1');
+/** The frames after which a node reads a peer's messages. */
+const peerFrames = (): Buffer =>
+  Buffer.concat([
+    handshakeFrame({ from: peerId() }),
+    frame(encodeHandshake(buildHandshakeInfo(region.dev.region, peerId(), ''))),
+  ]);
 /** Deterministic pseudo-random bytes. */
 const noise = Buffer.from(Array.from({ length: 5_000 }, (_, i) => (i * i * 31 + (i >> 3)) % 256));
 
@@ -67,8 +75,7 @@ const malformedInputs: Readonly<Record<string, () => Buffer>> = {
   'a frame that is not a handshake': () => frame(noise.subarray(0, 100)),
   'a handshake from another region': () => handshakeFrame({ region: 'elsewhere' }),
   'a handshake from an unknown node': () => handshakeFrame({ from: 'n9' }),
-  'noise after a handshake': () =>
-    Buffer.concat([handshakeFrame({ from: peerId() }), frame(noise)]),
+  'noise after a handshake': () => Buffer.concat([peerFrames(), frame(noise)]),
   'a membership change from a client': () =>
     Buffer.concat([
       handshakeFrame({ role: 'client' }),
@@ -101,7 +108,7 @@ describe('a node', () => {
     const before = await statusOf();
     const ballot = { epoch: 0, round: 99, replica: `${peerId()}-1` };
     const from = ballot.replica;
-    socket.write(handshakeFrame({ from: peerId() }));
+    socket.write(peerFrames());
     socket.write(
       encodeFrame((writer) => {
         writeMessage(writer, 1, { type: 'prepare', ballot, commit: 0 });
@@ -116,6 +123,7 @@ describe('a node', () => {
     const ballotsOf = ({ groups }: NodeStatus): unknown =>
       groups.map(({ round, epoch, replica }) => [round, epoch, replica]);
     expect(ballotsOf(after)).toEqual(ballotsOf(before));
+    expect(socket.readyState).toBe('open');
     socket.destroy();
   });
 
