@@ -15,7 +15,8 @@
 (* leader forever.                                                         *)
 (*                                                                         *)
 (* A follower cannot tell a lost answer from a slow one, so it asks again. *)
-(* KeepsOpenQuestion says whether the earlier answers then still count.    *)
+(* It repeats an open question under the same number, so an answer counts  *)
+(* however long it takes, and no timeout has to match the network.         *)
 (*                                                                         *)
 (* Omitted, and why that is safe:                                          *)
 (* - The election itself. Replication is safe whenever elections start,    *)
@@ -41,16 +42,6 @@ Followers == Replicas \ {Leader}
 Peers(r) == Followers \ {r}
 
 ASSUME TimesAssumption == Interval < Timeout /\ Interval >= 1
-
-(***************************************************************************)
-(* By default every question gets a new number, which makes all earlier    *)
-(* answers stale. An election then starts only if answers are faster than  *)
-(* the repetitions. A cfg that sets this to TRUE describes triad, which    *)
-(* repeats an open question under the same number. An answer then counts   *)
-(* however long it takes, and no timeout has to match the network. For a   *)
-(* named INSTANCE, write KeepsOpenQuestion = [FailureDetector]TRUE.        *)
-(***************************************************************************)
-KeepsOpenQuestion == FALSE
 
 VARIABLES
   alive,     \* the leader is running
@@ -140,7 +131,7 @@ ReceiveHeartbeat(r) ==
 Ask(r) ==
   /\ phase[r] # "electing"
   /\ left[r] = 0
-  /\ IF KeepsOpenQuestion /\ phase[r] = "asking"
+  /\ IF phase[r] = "asking"
      THEN UNCHANGED <<question, silent, steady>>
      ELSE /\ question[r] < QuestionMax
           /\ question' = [question EXCEPT ![r] = @ + 1]
@@ -263,9 +254,8 @@ HeardProp ==
   [][\A r \in Followers : heard'[r] > heard[r] =>
        \E m \in messages \ messages' : m.type = "Heartbeat" /\ m.to = r]_vars
 
-\* If the leader crashes, some follower eventually starts an election. With
-\* KeepsOpenQuestion, it does so even if every question is repeated before its
-\* answer arrives.
+\* If the leader crashes, some follower eventually starts an election, even if
+\* every question is repeated before its answer arrives.
 ElectedProp ==
   ~alive ~> \E r \in Followers : phase[r] = "electing"
 =============================================================================

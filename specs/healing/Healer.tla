@@ -19,6 +19,8 @@
 (*   may replace a member that neither it nor the leader hears, where this *)
 (*   spec moves the leader.                                                *)
 (* - The direction of a cut. Replication needs both directions of a link.  *)
+(* - Resuming from a removed replica's items (see Membership). The log     *)
+(*   that follows them counts as truncated.                                *)
 (* - Zones (see Membership) and damaged copies (see Repair).               *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets, Quorum

@@ -63,18 +63,17 @@ ASSUME Core!Assumptions
 \* The core writes 0 for the lowest ballot of every epoch, which nobody leads.
 CoreBallot(b) == IF b \in Ballot THEN b ELSE 0
 
-\* The replica of `disk` is in no epoch, so its slots are hidden. The unused
-\* parameter remains for modules that extend this one.
-HidesCopy(disk, dropped) == disk.promised = 0
+\* The replica of `disk` is in no epoch, so its slots are hidden.
+HidesCopy(disk) == disk.promised = 0
 
-CoreDisk(disk, dropped) ==
+CoreDisk(disk) ==
   LET start == OpenedOn(disk)
   IN  [epoch |-> EpochOf(disk.promised),
        config |-> IF start = 0 THEN InitialMembers ELSE MembersOn(disk),
        opened |-> start,
        promised |-> CoreBallot(disk.promised),
        logBallot |-> CoreBallot(disk.logBallot),
-       log |-> IF HidesCopy(disk, dropped) THEN SubSeq(disk.log, 1, start)
+       log |-> IF HidesCopy(disk) THEN SubSeq(disk.log, 1, start)
                ELSE disk.log]
 
 \* The commit index of r, as far as its synced log reaches. While r's join or
@@ -118,7 +117,7 @@ Step ==
                ELSE epochs
   /\ lag' = [r \in Replica |->
                LET images == SyncedImages(r)
-               IN  [i \in 1 .. Len(images) |-> CoreDisk(images[i], first'[r])]]
+               IN  [i \in 1 .. Len(images) |-> CoreDisk(images[i])]]
   /\ UNCHANGED <<leaderHistory, seen, promises, accepted, learned>>
 
 \* The core sees the next disk of r: Promise, Join, Accept or Enter.
@@ -173,7 +172,7 @@ CatchUp ==
 \* The core begins without a leader. If PaxosGroup has one, the core catches up
 \* with its election, in which each member promises and then joins.
 AugmentedInit ==
-  LET disk(r) == CoreDisk(Image(r), 0)
+  LET disk(r) == CoreDisk(Image(r))
   IN  /\ Init
       /\ seen = [r \in Replica |-> [disk(r) EXCEPT !.promised = 0, !.logBallot = 0]]
       /\ lag = [r \in Replica |->

@@ -16,7 +16,7 @@
 (* - Cut is the set of broken links: <<p, q>> means that q never receives  *)
 (*   from p.                                                               *)
 (* - Call is the set of client calls, Op[c] is the operation of call c,    *)
-(*   and Again is the set of writes that clients retry.                    *)
+(*   and Retried is the set of writes that clients retry.                  *)
 (* - Slow lists the ways in which a tick of time may pass: as None, on     *)
 (*   every clock, or as a replica's name, on every clock except that       *)
 (*   replica's.                                                            *)
@@ -60,7 +60,7 @@ IsolateR1 == CutR1R2 \cup {<<"r1", "r3">>, <<"r3", "r1">>}
 CutThreeLinks ==
   CutR1R2 \cup {<<"r1", "r5">>, <<"r5", "r1">>, <<"r2", "r4">>, <<"r4", "r2">>}
 
-\* Values for Call and Again. A call's name determines its operation:
+\* Values for Call and Retried. A call's name determines its operation:
 \* - "put" writes the call's own name as the value, and "delete" removes the key.
 \* - "cas" is a conditional put (compare-and-set). cas2 depends on put1: it
 \*   expects the value that put1 writes. The others expect the key to be absent.

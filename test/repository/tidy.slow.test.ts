@@ -156,7 +156,7 @@ async function namesOf(spec: string): Promise<SpecNames> {
   const { constants } = await readSpec({ module: path, libraryPaths });
   // Any value will do, because nothing is evaluated.
   const values = constants.map((name) => `CONSTANT ${name} = 0\n`).join('');
-  // A released `Spec` keeps its actions for users' bindings, and `SpecWith…` adds the later ones.
+  // `SpecWith…` has all the actions of a module whose `Spec` leaves some out.
   const formula = /^SpecWith\w+(?= ==)/m.exec(readFileSync(path, 'utf8'))?.[0] ?? 'Spec';
   const cfg = parseCfg(`SPECIFICATION ${formula}\n${values}`);
   const { actions, declarations } = await readSpecBehaviour({ module: path, libraryPaths, cfg });

@@ -55,7 +55,6 @@ function groupSample(follower: LeaseSettings, leader = follower): Sample {
       HeartbeatAge: setOf([0, intervalMs]),
       ReplaceAfter: failedAfterMs(leaseMs),
       DedupWindow: defaultLimits.tokens,
-      Memory: defaultLimits.tokens,
       // These are no settings, but share a conjunct with one.
       CrashLimit: 1,
       Delay: 0,
@@ -224,7 +223,7 @@ export const modelConstants: Readonly<Record<string, readonly string[]>> = {
     'Stop',
   ],
   'the ballots': ['Ballot', 'Ballots', 'FirstBallot', 'BallotEpoch', 'Owner', 'Rounds'],
-  'the workload': ['Call', 'Op', 'Command', 'Again', 'Retried', 'Requests', 'Charges', 'CostMax'],
+  'the workload': ['Call', 'Op', 'Command', 'Retried', 'Requests', 'Charges', 'CostMax'],
   'the faults': ['Cut', 'Slow', 'Crashable', 'Suspendable', 'Torn', 'Frail', 'Mortal'],
   'the steps that a model explores': [
     'Keeping',

@@ -122,21 +122,11 @@ any model, so a given property may be checked within smaller ones. Random walks 
   excuses a leader that the control plane cannot reach. The [manual](../docs/triad/operating/troubleshooting.md#gray-failures) lists the consequences.
 - No spec has the eviction of log entries from memory, or [some other paths](../docs/internals/reliability.md#what-surrounds-the-replayed-actions) of a node.`;
 
-const overridesSection = `## Overrides and former names
+const overridesSection = `## Overrides
 
-Most operators of \`Replication\` and \`Membership\` are aliases of those in the \`Group\` modules. Every command applies an
-override of such an alias to the original too: for \`Holders <- Eager\`, it adds \`Holders <- [GroupCommit] Eager\`, unless the cfg
-has its own entry for that module. A cfg may also call an operator of an unedited shipped spec by a name from an earlier release, such as
-\`Better\` for \`MoreUpToDate\`. A module must use the current name.
-
-\`check\` and \`prove\` note each change, and the bounds under "Established" show the entries that applied. Your file is not changed, so
-write those entries yourself to run plain TLC.
-
-Nothing is added in these cases:
-
-- \`Enter\` of \`Membership\`, and tuples such as \`leaderVars\`, are not aliases. An override of them is inconclusive.
-- The spec imports the \`Group\` modules in a second way, which the entry would change too. This is inconclusive as well.
-- An override of \`Message\` bounds that set for your own definitions, and does not narrow \`TypeOK\`.`;
+Most operators of \`Replication\` and \`Membership\` are aliases of those in the \`Group\` modules, and a cfg's override of an alias does not
+reach the original. Name its module, as in \`Holders <- [GroupCommit] Eager\`. Without that, the run is inconclusive, and the gap
+\`bypassed-override\` prints the line to add.`;
 
 export function specsPage(files: FileSet): string {
   const models: LoadedRow<ModelRow>[] = [];

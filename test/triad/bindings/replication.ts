@@ -34,8 +34,6 @@ import type { World } from './paxosGroup/world.ts';
 const modelOf = memoize((constants: Values) =>
   readModel({
     ...constants,
-    Retried: constants['Again']!,
-    DedupWindow: constants['Memory']!,
     InitialMembers: constants['Replica']!,
     Renewing: constants['Replica']!,
     Plan: {},
