@@ -55,7 +55,7 @@ describe.skipIf(!hasJava)('an override without a module', { timeout: 300_000 }, 
       };
       const advised = 'Holders <- [GroupCommit] Eager';
       const bypassed = await check('Holders <- Eager');
-      expect(bypassed.gaps).toContainEqual(
+      expect(bypassed.findings.gaps).toContainEqual(
         expect.objectContaining({
           id: 'bypassed-override',
           isFatal: true,

@@ -8,7 +8,6 @@ import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ExplainReport } from '../../../conformance/results/schemas/explainReport.ts';
 import { isLong } from '../../tier.ts';
-import { runInProcess } from '../runInProcess.ts';
 import { hasJava, testJar } from '../tlcPresent.ts';
 import { casesFolder } from '../transcripts/runner/inputs.ts';
 import { Workspace } from '../transcripts/runner/workspace.ts';
@@ -132,7 +131,7 @@ describe.skipIf(!hasJava)("a user's text changes no advice, command or place", (
   beforeAll(async () => {
     await testJar();
     const inputs = new Map([['dial/', join(casesFolder, 'exitCodes/dial/dial')]]);
-    workspace = new Workspace(join(import.meta.dirname, '../../..'), inputs, runInProcess);
+    workspace = new Workspace(join(import.meta.dirname, '../../..'), inputs);
     write(files);
     return () => workspace.remove();
   });
