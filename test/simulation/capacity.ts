@@ -249,9 +249,9 @@ class GrantWatch {
       const returned = this.#returns
         .filter((each) => each.bucket === name && each.answeredUs >= previous.requestedUs)
         .reduce((sum, each) => sum + each.units, 0);
-      allowed = Math.min(allowed, previous.answer.left! / 1_000 + rate * seconds + returned);
+      allowed = Math.min(allowed, previous.answer.left / 1_000 + rate * seconds + returned);
     }
-    const balance = (answer.left! + answer.tokens) / 1_000;
+    const balance = (answer.left + answer.tokens) / 1_000;
     if (!(balance <= allowed))
       this.failure ??= `the bucket ${bucket} held ${balance} units, but can have refilled only to ${allowed}`;
   }

@@ -261,7 +261,7 @@ class TrafficRun {
     return hasFault ? codec.decodeTokenResponse(JSON.stringify(response)) : response;
   }
 
-  #checkReturn(units: number, { left = NaN }: TokenResponse): void {
+  #checkReturn(units: number, { left }: TokenResponse): void {
     const { granted } = this.#ideal;
     const credited = left / 1_000 - granted.level;
     // Refills may have replaced some of the tokens while their request was in flight.
@@ -271,7 +271,7 @@ class TrafficRun {
     granted.take(-credited);
   }
 
-  #checkGrant({ wanted }: TokenRequest, { tokens, left = NaN, laterMs = 0 }: TokenResponse): void {
+  #checkGrant({ wanted }: TokenRequest, { tokens, left, laterMs = 0 }: TokenResponse): void {
     const { level } = this.#ideal.granted;
     const units = Math.max(1, this.#traffic.units * grantSecondsMin, Math.ceil(wanted / 1_000));
     const due = Math.min(units, Math.floor(level + epsilonUnits));
