@@ -11,9 +11,9 @@ export async function formatLockOwner(): Promise<string> {
   return `0 kernel:${process.pid}:${await startTimeOf(process.pid)}\n`;
 }
 
-/** Returns whether a live process owns the lock file that contains `text`. */
+/** Returns whether a live process owns the lock file that contains `text`, which may also be `PID START_TIME`. */
 export async function hasLiveOwner(text: string): Promise<boolean> {
-  const [, pid, startTime] = /^0 kernel:(\d+):(\S+)\n$/.exec(text) ?? [];
+  const [, pid, startTime] = /^(?:0 kernel:)?(\d+)[: ](\S+)\n$/.exec(text) ?? [];
   if (pid === undefined) return false;
   return startTime !== 'unknown' && (await startTimeOf(Number(pid))) === startTime;
 }

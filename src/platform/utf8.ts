@@ -9,19 +9,18 @@ const restDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Returns undefined if the bytes are not UTF-8 text. `isStart` says that they begin a file. */
 export function utf8TextOf(bytes: Uint8Array, isStart: boolean): string | undefined {
-  let text: string;
   try {
-    text = (isStart ? startDecoder : restDecoder).decode(bytes);
+    return (isStart ? startDecoder : restDecoder).decode(bytes);
   } catch {
     return undefined;
   }
-  // UTF-16 without a mark can be valid UTF-8, but has a zero byte beside each ASCII character.
-  return isStart && text.includes('\0') ? undefined : text;
 }
 
 /** Decodes a whole file, or throws an error that names it. */
 export function decodeFile(bytes: Uint8Array, name: string): string {
   const text = utf8TextOf(bytes, true);
-  if (text === undefined) throw new Error(`${name} is not UTF-8 text; save it as UTF-8`);
+  // UTF-16 without a mark can be valid UTF-8, but has a zero byte beside each ASCII character.
+  if (text === undefined || text.includes('\0'))
+    throw new Error(`${name} is not UTF-8 text; save it as UTF-8`);
   return text;
 }

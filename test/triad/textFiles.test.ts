@@ -76,6 +76,11 @@ describe.each<[string, string, InputFormat]>([
     expect(await recordsOf(encode(text))).toMatchObject([{ json: { Item } }]);
   });
 
+  it('imports nothing in UTF-16 without a mark, after an empty line', async () => {
+    const fault: unknown = expect.stringContaining('is not UTF-8 text');
+    expect(await recordsOf(Buffer.from(`\n${text}`, 'utf16le'))).toMatchObject([{ fault }]);
+  });
+
   it.each(otherEncodings)('imports nothing in %s', async (_encoding, encode) => {
     const fault: unknown = expect.stringContaining('is not UTF-8 text');
     expect(await recordsOf(encode(text))).toMatchObject([{ fault }]);

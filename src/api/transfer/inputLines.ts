@@ -27,29 +27,29 @@ export class UnreadableFileError extends Error {
 }
 
 export const notUtf8Message = 'it is not UTF-8 text; save the file as UTF-8';
+const notTextMessage = `${notUtf8Message}, or, if it is gzipped, set InputCompressionType to GZIP and compress it only once`;
 
 const pieceBytes = 64 << 10;
+/** UTF-16, which can be valid UTF-8, and archives have a zero byte among their first bytes. */
+const headBytes = 256;
 
 type Bytes = AsyncIterable<Uint8Array>;
 
 /** Each piece has one character for each byte. */
 async function* piecesOf(bytes: Bytes): AsyncGenerator<string> {
+  let headLeft = headBytes;
   for await (const { buffer, byteOffset, length } of bytes) {
     const chunk = Buffer.from(buffer, byteOffset, length);
+    if (chunk.subarray(0, headLeft).includes(0)) throw new UnreadableFileError(notTextMessage, 1);
+    headLeft = Math.max(0, headLeft - length);
     for (let at = 0; at < length; at += pieceBytes)
       yield chunk.toString('latin1', at, at + pieceBytes);
   }
 }
 
-/** `raw` has one character for each byte. If the first line is not text, the file is not. */
+/** `raw` has one character for each byte. */
 function lineOf(number: number, raw: string, lineBreak: string): Line {
-  const isFirst = number === 1;
-  const isAscii = !isFirst && !/[\x80-\xff]/.test(raw);
-  const text = isAscii ? raw : utf8TextOf(Buffer.from(raw, 'latin1'), isFirst);
-  if (text === undefined && isFirst) {
-    const message = `${notUtf8Message}, or set InputCompressionType to GZIP if it is gzipped`;
-    throw new UnreadableFileError(message, number);
-  }
+  const text = /[\x80-\xff]/.test(raw) ? utf8TextOf(Buffer.from(raw, 'latin1'), number === 1) : raw;
   return { number, text: text ?? raw, lineBreak, isUtf8: text !== undefined };
 }
 

@@ -108,7 +108,9 @@ function advanceProgress(
   };
 }
 
+/** Skips the records that were loaded before the job was interrupted. */
 async function* batchesOf(
+  file: string,
   records: AsyncIterable<InputRecord>,
   skipCount: number,
 ): AsyncGenerator<readonly InputRecord[]> {
@@ -121,6 +123,13 @@ async function* batchesOf(
     [batch, length] = [[], 0];
   }
   if (batch.length > 0) yield batch;
+  if (recordCount < skipCount) {
+    const problem = `${file} can no longer be read up to its record ${skipCount}, at which the job was interrupted`;
+    throw new JobFailed(
+      'ItemValidationError',
+      `${problem}. Check that it is UTF-8, and start again.`,
+    );
+  }
 }
 
 const bytesOf = (files: readonly BucketFile[]): number =>
@@ -157,7 +166,7 @@ export async function loadFiles(
     if (file.key >= progress.file && file.bytes > 0) {
       const records = inputRecords(buckets.read(bucket, file), format, run.table);
       let recordsDone = file.key === progress.file ? progress.records : 0;
-      for await (const batch of batchesOf(records, recordsDone)) {
+      for await (const batch of batchesOf(file.key, records, recordsDone)) {
         const before = { ...progress, file: file.key, records: recordsDone, readBytes };
         progress = await saveProgress(
           run,

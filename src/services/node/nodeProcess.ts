@@ -25,7 +25,7 @@ import { archiveStore } from './archiving/archiveStore.ts';
 import { DamagedStoreCleaner } from './damagedStoreCleaner.ts';
 import { DiskFailed, toExitError, ItemsSetAside } from './disk/diskFailed.ts';
 import { FolderBehind } from './disk/peerLogTracker.ts';
-import { fetchPage, fetchServerTime } from '../region/fetchPage.ts';
+import { fetchPage, fetchServerTime, isPlainHttpError } from '../region/fetchPage.ts';
 import { startHttpServer } from '../region/httpServer.ts';
 import { fetchNodeStatuses, runtimeGroupsOf } from './status/nodeStatus.ts';
 import { nodePages } from './status/nodePages.ts';
@@ -110,7 +110,12 @@ function startStorage(
     disk,
     itemsFolder: region.inMemory ? undefined : itemsFolder,
     wire,
-    fetchHealth: (http) => fetchPage(http, '/health', { keys }),
+    fetchHealth: (http) =>
+      fetchPage(http, '/health', { keys }).catch((error: Error) => {
+        // A peer that only offers mutual TLS has authenticated its link, but serves plain HTTP.
+        if (!isPlainHttpError(error)) throw error;
+        return fetchPage(http, '/health');
+      }),
     clock: realClock,
     wallMs,
     restart,

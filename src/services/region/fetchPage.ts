@@ -10,16 +10,6 @@ import type { KeyRing } from '../../platform/keys.ts';
 import { regionIdentityCheck } from '../../platform/mutualTls.ts';
 import type { Address } from '../../platform/wire.ts';
 
-/** The process responded, but not with the page. */
-export class StatusError extends Error {
-  readonly status: number;
-
-  constructor(status: number) {
-    super(`status ${status}`);
-    this.status = status;
-  }
-}
-
 const defaultTimeoutMs = 2_000;
 const pageBytesMax = 64 << 20;
 
@@ -172,7 +162,7 @@ function requestJson(
           try {
             const { statusCode = 0, headers: responseHeaders } = response;
             if (statusCode === 304 && cached !== undefined) return resolve(cached.page);
-            if (statusCode !== 200) throw new StatusError(statusCode);
+            if (statusCode !== 200) throw new Error(`status ${statusCode}`);
             const page: unknown = JSON.parse(Buffer.concat(chunks).toString('utf8'));
             if (responseHeaders.etag !== undefined)
               cache?.set(cacheKey, { etag: responseHeaders.etag, page });

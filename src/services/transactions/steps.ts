@@ -189,8 +189,5 @@ export type Answer =
   /** Executing the step threw an error, whose message is `why`. */
   | { readonly kind: 'broken'; readonly why: string };
 
-/**
- * Steps are sent as a change to this key, which every group owns and which never has a value. A
- * node that predates transactions treats the change as a delete, which is harmless.
- */
+/** Steps are sent as a change to this key, which every group owns and which never has a value. */
 export const stepsKey = fenceOf(keyInTable('', 'steps'));

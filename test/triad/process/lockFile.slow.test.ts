@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -92,6 +92,17 @@ describe('lockFile', () => {
       await release?.();
       const isolated = await spawnContender(isolationPrefix);
       expect([isolated.outcome, await lockFile(path)]).toEqual(['held', undefined]);
+    },
+  );
+
+  it.runIf(process.platform === 'linux')(
+    'is not taken from a live process that has recorded only its id and start time',
+    async () => {
+      const startTime = readFileSync(`/proc/${process.ppid}/stat`, 'utf8')
+        .split(') ')[1]!
+        .split(' ')[19];
+      writeFileSync(path, `${process.ppid} ${startTime}\n`);
+      expect(await lockFile(path)).toBeUndefined();
     },
   );
 

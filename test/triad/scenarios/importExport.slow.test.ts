@@ -157,6 +157,22 @@ it('resumes an import after the endpoints are killed, and counts each item once'
     });
   }));
 
+it('fails an import that resumes in a file which it can no longer read', () =>
+  withRegionFixture(async (fixture) => {
+    const { ask, until } = await recoverableBank(fixture);
+    putInputFile(fixture, 'a', 1_000);
+    const job = descriptionIn(await ask('ImportTable', importRequest('new')));
+    let count: unknown = 0;
+    while (count === 0)
+      count = descriptionIn(await ask('DescribeImport', job))['ImportedItemCount'];
+    const { all } = fixture.region.objects;
+    const key = `buckets/${S3Bucket}/a`;
+    all.set(key, Buffer.from(`\ufeff${Buffer.from(all.get(key)!).toString()}`, 'utf16le'));
+    restartEndpoints(fixture);
+    await until('DescribeImport', job, 'a can no longer be read');
+    expect(descriptionIn(await ask('DescribeImport', job))['ImportStatus']).toBe('FAILED');
+  }));
+
 it('stops an import and a bulk put whose tables are deleted', { tags: 'full' }, () =>
   withRegionFixture(async (fixture) => {
     const { ask, until } = await recoverableBank(fixture);

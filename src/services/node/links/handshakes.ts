@@ -147,10 +147,14 @@ export class Handshakes {
     let health: unknown;
     try {
       health = await fetchHealth(http);
+      if ((health as { readonly node?: string } | null)?.node !== node)
+        throw new Error('another process answered');
     } catch (error) {
       const reason =
         `the version of ${node} is unknown, because its /health at ${http.host}:${http.port} ` +
         `failed: ${(error as Error).message}. Let the nodes reach each other's http ports.`;
+      if ((error as NodeJS.ErrnoException).code !== 'ECONNREFUSED')
+        return this.#reject(node, reason);
       // This is not logged, because a node that is starting dials before it serves that page.
       this.#refusals.set(node, { reason, atMs: clock.nowMs() });
       return reason;

@@ -51,7 +51,7 @@ async function connect(health: () => Promise<unknown>) {
   return { handshakes, fetchHealth, onPeerRejected, close, delivered, receive };
 }
 
-const reporting = (version: string) => () => Promise.resolve({ program: { version } });
+const reporting = (version: string) => () => Promise.resolve({ node: 'n2', program: { version } });
 
 it('asks nothing of a peer whose handshake has a version', async () => {
   const { receive, delivered, fetchHealth } = await connect(reporting('0.5.0'));
@@ -72,7 +72,7 @@ it('holds the frames of the last release until it has reported its version, and 
 
 it.each([
   ['version 0.5.0', reporting('0.5.0')],
-  ['a version that reports no number', () => Promise.resolve({})],
+  ['a version that reports no number', () => Promise.resolve({ node: 'n2' })],
 ])('delivers nothing from a peer that runs %s, and says what to do', async (runs, health) => {
   const { receive, delivered, handshakes, onPeerRejected, close } = await connect(health);
   [unversioned, first].forEach(receive);
@@ -98,6 +98,17 @@ it('delivers nothing from a peer that cannot be asked, and does not call it old'
     expect.stringMatching(/^the version of n2 is unknown, .* failed: no answer/),
   ]);
   expect(close).toHaveBeenCalledOnce();
+});
+
+it('does not take the version of another node that answers at its address', async () => {
+  const page = { node: 'n1', program: { version: lastRelease.version } };
+  const { receive, delivered, onPeerRejected } = await connect(() => Promise.resolve(page));
+  [unversioned, first].forEach(receive);
+  await setImmediate();
+  expect(delivered).toEqual([]);
+  expect(onPeerRejected).toHaveBeenCalledExactlyOnceWith(
+    expect.stringContaining('another process answered'),
+  );
 });
 
 it('holds a limited number of frames', async () => {
