@@ -123,7 +123,7 @@ export class IncrementalValidator {
     this.modelValues = plan.model.modelValues;
     this.declarations = plan.spec.declarations;
     this.#limits = { signal: new AbortController().signal, ...limitsOf(target, options) };
-    this.#stepsMax = options.stepsMax ?? options.orderStepsMax ?? statesMaxDefault;
+    this.#stepsMax = options.stepsMax ?? statesMaxDefault;
     this.#coverage = new CoverageCounter(plan);
   }
 

@@ -72,8 +72,6 @@ export interface ValidateOptions extends TraceDeclarations {
    * the run inconclusive. Default: 1,000,000, or 100,000 states per event in a followed log.
    */
   readonly stepsMax?: number;
-  /** Another name for `stepsMax`. */
-  readonly orderStepsMax?: number;
   /** Set to false to skip the diagnosis of a rejected trace. */
   readonly explain?: boolean;
   /** Adds `run` to each rejected trace. Default: false. */
@@ -354,7 +352,7 @@ async function judgeTraces(
     plan,
     model: plan.model,
     limits: limitsOf(target, options),
-    stepsMax: options.stepsMax ?? options.orderStepsMax ?? stepsMaxDefault,
+    stepsMax: options.stepsMax ?? stepsMaxDefault,
   };
   const engine = await new EngineValidator(validatorOptions).judge(traces);
   const undecidedTraces = traces.filter((trace) => !engine.decided.has(trace));

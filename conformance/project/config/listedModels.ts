@@ -86,12 +86,8 @@ export async function modelOfCfg(cfg: string): Promise<ListedModel | undefined> 
 }
 
 /** Whether `verify` runs the model on code. */
-export const isReplayed = ({ replay, tours, mode, guided, search }: ModelRow): boolean =>
-  replay ||
-  tours ||
-  Boolean(search?.paths) ||
-  mode === 'simulate' ||
-  (mode === 'guided' && guided?.specOnly !== true);
+export const isReplayed = ({ replay, tours, mode, search }: ModelRow): boolean =>
+  replay || tours || Boolean(search?.paths) || mode === 'simulate' || mode === 'guided';
 
 /** Whether `verify` searches all states of the model, and requires it to pass. */
 export const mustPassInFull = ({ mode, expect }: ModelRow): boolean =>

@@ -94,11 +94,6 @@ const modelRowFields = z.strictObject({
       seconds: z.number().positive().optional(),
       /** The maximum length of a path. */
       depth: z.number().int().positive().optional(),
-      /**
-       * The earlier way to ask for the mode `search`, which then takes 50 steps for each of
-       * `steps`.
-       */
-      specOnly: z.boolean().optional(),
     })
     .optional(),
   /** The budget of the mode `search`. In the other sampled modes, it adds a search to the long tier. */
@@ -123,14 +118,10 @@ export const modelRow = modelRowFields
   .refine(({ mode, search, replay }) => mode !== 'search' || (search !== undefined && !replay), {
     error: 'the mode search needs "search": { "steps": N }, in which `paths` replaces `replay`',
   })
-  .refine(
-    ({ mode, search, guided }) =>
-      !search || !(mode === 'check' || mode === 'liveness' || guided?.specOnly),
-    {
-      path: ['search'],
-      error: 'this budget requires the mode search, simulate or guided, without `specOnly`',
-    },
-  )
+  .refine(({ mode, search }) => !search || !(mode === 'check' || mode === 'liveness'), {
+    path: ['search'],
+    error: 'this budget requires the mode search, simulate or guided',
+  })
   .refine(({ reach, expect }) => reach === undefined || expect.verdict === 'ok', {
     path: ['reach'],
     error: 'goals require a model that is expected to pass',
@@ -142,10 +133,6 @@ export const modelRow = modelRowFields
   .refine(({ mode, guided }) => guided === undefined || mode === 'guided', {
     path: ['guided'],
     error: 'this budget requires "mode": "guided"',
-  })
-  .refine(({ replay, guided }) => !(replay && guided?.specOnly === true), {
-    path: ['replay'],
-    error: 'walks with `specOnly` run no code; remove one of the two fields',
   })
   .refine(
     ({ mode, tours, expect: { verdict, ...counts } }) =>

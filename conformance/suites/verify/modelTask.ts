@@ -499,8 +499,7 @@ async function sample(
   { searchMutants }: ModelTask,
   taskContext: ModelTaskContext,
 ): Promise<ModelReplayResult> {
-  const { mode, guided } = taskContext.model.row;
-  if (guided?.specOnly) return (await import('./searchTask.ts')).searchSpecOnly(taskContext);
+  const { mode } = taskContext.model.row;
   const walked =
     mode === 'search'
       ? undefined

@@ -5,7 +5,7 @@
 import { relative } from 'node:path';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
-import { gap, mergeFindings } from '../../base/verdict/findings.ts';
+import { mergeFindings } from '../../base/verdict/findings.ts';
 import { checkModel } from '../../checks/modelCheck/checkModel.ts';
 import type { ModelResult, SampleBudget } from '../../checks/modelCheck/checkTypes.ts';
 import {
@@ -15,23 +15,15 @@ import {
 } from '../../checks/modelCheck/modelGraph.ts';
 import { loadGuidedModel } from '../../checks/replay/guided/guidedModel.ts';
 import { labelPaths } from '../../checks/replay/guided/labelPaths.ts';
-import { walkLimits } from '../../checks/replay/guided/walkLimits.ts';
 import { replayVerdict } from '../../checks/replay/replay.ts';
 import type { Mutant } from '../../project/config/project.ts';
 import { withRepeat } from '../../results/model/sampleRepeat.ts';
 import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { scoreSearch } from '../mutate/searchScore.ts';
-import {
-  replayModel,
-  type ModelReplayResult,
-  type ReplayTaskContext,
-  warningsBeside,
-} from './replayTask.ts';
+import { replayModel, type ModelReplayResult, type ReplayTaskContext } from './replayTask.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 
-/** The budget of `specOnly` counts steps that evaluate every action, and so cost about this much more. */
-const stepsPerGuidedStep = 50;
 const withoutCode = {
   edges: 0,
   replayed: 0,
@@ -69,8 +61,7 @@ async function search(
   const sample =
     result.sample &&
     withRepeat(result.sample, relative(root, files.module), relative(root, files.cfg), flags);
-  // `bisim check` has no limit on the depth.
-  const repeat = (budget.depth === undefined && sample?.repeat) || verifyOnlyCommand(name);
+  const repeat = sample?.repeat ?? verifyOnlyCommand(name);
   const searched: ModelReplayResult = {
     ...withoutCode,
     verdict: replayVerdict(verdictBeforePolicy(findings)),
@@ -131,47 +122,4 @@ export function followedBy(passed: ModelReplayResult, next: ModelReplayResult): 
     histories: passed.histories + next.histories,
     seconds: passed.seconds + next.seconds,
   };
-}
-
-/** Searches a model with `guided.specOnly`, and reports it like a guided replay. */
-export async function searchSpecOnly(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
-  const { specGaps, facts } = await loadGuidedModel(...projectModelInputs(taskContext));
-  const limits = walkLimits(taskContext.model.row.guided!);
-  const [searched, { unchecked = [], sample }] = await search(taskContext, {
-    seed: taskContext.context.seed,
-    steps: limits.steps * stepsPerGuidedStep,
-    depth: limits.depth,
-    ...(Number.isFinite(limits.budgetMs) && { budgetMs: limits.budgetMs }),
-  });
-  if (sample === undefined) return searched;
-  const steps = Math.ceil(sample.steps / stepsPerGuidedStep);
-  const guided: ModelReplayResult['guided'] = {
-    exhaustive: false,
-    endedBy: searched.verdict === 'violation' ? 'failure' : steps < limits.steps ? 'time' : 'steps',
-    steps,
-    states: sample.states,
-    depth: Math.max(0, sample.depth - 1),
-    actions: sample.actions.map(({ name, steps: taken }) => ({
-      action: name,
-      taken,
-      ignored: false,
-    })),
-    guards: [],
-    checked: sample.properties.map(({ name }) => name).filter((name) => !unchecked.includes(name)),
-    unchecked: [...unchecked],
-  };
-  if (searched.verdict !== 'ok') return { ...searched, guided };
-  const untaken = searched.findings.gaps
-    .filter(
-      ({ id, name = '' }) =>
-        id === 'action-never-taken' && Object.hasOwn(facts.parameterNames, name),
-    )
-    .map(({ text, name, next, nextIn }) => gap('untaken-action', text, { name, next, nextIn }));
-  // An action property whose variables never change holds without being evaluated.
-  const claims = searched.findings.claims.map((claim) =>
-    guided.checked.includes(claim.name) ? { ...claim, evidence: sample.states } : claim,
-  );
-  const gaps = [...untaken, ...specGaps];
-  const warnings = warningsBeside(gaps, searched.warnings);
-  return { ...searched, guided, warnings, findings: { claims, gaps } };
 }

@@ -87,7 +87,7 @@ export function totalsOf(
 
 export async function sampleInThreads(
   model: SamplingModel,
-  { seed, steps = Infinity, budgetMs, depth, paths = 0 }: SampleBudget,
+  { seed, steps = Infinity, budgetMs, paths = 0 }: SampleBudget,
   { options, model: { cfg }, goals }: CheckContext,
 ): Promise<ThreadsResult> {
   const { signal, timeoutMs, memoryMb } = options;
@@ -140,7 +140,7 @@ export async function sampleInThreads(
       if (report.finding) stepLimit[0] = Math.min(stepLimit[0]!, report.steps);
       if (report.steps > 0) showProgress(() => ({ ...totalsOf(reports), queue: 0 }));
     };
-    const search = { seed, stream, checkDeadlock: cfg.checkDeadlock ?? true, pathStepsMax: depth };
+    const search = { seed, stream, checkDeadlock: cfg.checkDeadlock ?? true };
     const job = { ...shared, options: search, steps: share, paths: pathCount };
     const onError = (error: unknown): ThreadReport =>
       afterEnd(reports[stream]!, error, termination.signal.aborted);

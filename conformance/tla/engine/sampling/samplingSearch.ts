@@ -41,9 +41,9 @@ export class SamplingSearch {
   #depth = 0;
 
   constructor(model: SamplingModel, options: SamplingOptions) {
-    const { seed, stream, onStep, pathStepsMax, checkDeadlock, archiveMb = 64 } = options;
+    const { seed, stream, onStep, checkDeadlock, archiveMb = 64 } = options;
     const random = new Random(seed, stream);
-    this.#stepper = new Stepper(model, random, checkDeadlock, pathStepsMax);
+    this.#stepper = new Stepper(model, random, checkDeadlock);
     this.#onStep = onStep;
     this.#steps = this.#run(random, archiveMb * 2 ** 20);
     this.#stepsByMove = this.#stepper.compiled.moves.map(() => 0);

@@ -64,7 +64,6 @@ export class Stepper {
     { code, variables }: SamplingModel,
     random: Random,
     readonly checkDeadlock: boolean,
-    private readonly pathStepsMax = Infinity,
   ) {
     this.compiled = fromBytes<CompiledModel>(code);
     const order = new FirstSeenOrder(this.compiled.rules);
@@ -132,7 +131,6 @@ export class Stepper {
 
   #onSolution(): void {
     this.#solutionCount++;
-    if ((this.#from?.depth ?? 0) > this.pathStepsMax) return;
     const step = this.chooser.isDone ? undefined : this.#readStep();
     if (step === undefined) return;
     if (this.#accepts?.(step) === false) {

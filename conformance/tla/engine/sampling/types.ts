@@ -18,8 +18,6 @@ export interface SamplingOptions {
   /** Searches with one seed and different streams are independent. The default is 0. */
   readonly stream?: number;
   readonly checkDeadlock: boolean;
-  /** No path has more steps than this. */
-  readonly pathStepsMax?: number | undefined;
   /** Receives each step within the constraints. An initial state has no predecessor. */
   readonly onStep?: (previous: State | undefined, state: State) => void;
   /** The limit on the estimated size of the paths that one attempt stores. The default is 64. */

@@ -234,7 +234,7 @@ describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
       { process: 'ann', written: 2, clocks: [1, 2, 3] },
       { process: 'bob', written: 1, clocks: [1, 2, 3] },
     ]);
-    const options = { from: recordings.folder, orderStepsMax: 3 };
+    const options = { from: recordings.folder, stepsMax: 3 };
     const { verdict, traces, problems } = await validateTraces(await bindPenSpec(), files, options);
     expect(verdict).toBe('unknown');
     expect(traces).toMatchObject([{ verdict: 'unknown', matched: 1 }]);

@@ -36,9 +36,9 @@ afterAll(() => {
   project.remove();
 });
 
-async function verify(property: string, goal: string, depth?: number) {
-  const guided = { steps: 300, depth, specOnly: true };
-  const row = { model: 'Stairs', cfg: 'Stairs.cfg', mode: 'guided', guided, reach: [goal] };
+async function verify(property: string, goal: string) {
+  const search = { steps: 15_000 };
+  const row = { model: 'Stairs', cfg: 'Stairs.cfg', mode: 'search', search, reach: [goal] };
   project.write({
     'specs/Stairs.cfg': `SPECIFICATION Spec\nINVARIANT AboveGround\nPROPERTY ${property}\n`,
     'specs/models.json': { models: [row] },
@@ -88,19 +88,20 @@ it.skipIf(!hasJava)(
   },
 );
 
-describe.skipIf(!hasJava)('models with specOnly', () => {
+describe.skipIf(!hasJava)('searched models', () => {
   it('check their properties without a binding, and claim nothing about code', async () => {
     const { exitCode, models, behaviours, gaps } = await verify(
       'NeverFalls NeverNarrows',
       'Returns',
     );
     expect([exitCode, behaviours]).toEqual([0, 0]);
-    expect(gaps!.map(({ id }) => id)).not.toContain('unchecked-property');
+    // No step changes the variables of NeverNarrows, so it is never evaluated.
+    const unchecked = gaps!.filter(({ id }) => id === 'unchecked-property');
+    expect(unchecked).toMatchObject([{ name: 'NeverNarrows' }]);
     expect(models).toMatchObject([
       {
         verdict: 'ok',
         modelChecked: false,
-        guided: { steps: 300, checked: ['AboveGround', 'NeverFalls', 'NeverNarrows'] },
         goals: [{ name: 'Returns', reached: true }],
       },
     ]);
@@ -110,11 +111,5 @@ describe.skipIf(!hasJava)('models with specOnly', () => {
     const { exitCode, models, problems } = await verify('FewDescents', 'Returns');
     expect([exitCode, models[0]!.verdict]).toEqual([1, 'violation']);
     expect(problems).toEqual([expect.stringContaining('FewDescents')]);
-  });
-
-  it('are inconclusive if a goal lies beyond their depth', { tags: 'full' }, async () => {
-    const { exitCode, models } = await verify('FewDescents', 'Returns', 5);
-    expect(exitCode).toBe(4);
-    expect(models).toMatchObject([{ verdict: 'unknown', goals: [{ reached: false }] }]);
   });
 });
