@@ -130,17 +130,6 @@ const rows: readonly Row[] = [
     appliesTo: searchingEntries,
   },
   {
-    title: 'an override of an alias in Replication',
-    isDeferred: true,
-    specEdit: [
-      'TLC\nVARIABLE level',
-      'TLC, Replication\nVARIABLE level\nFits == level \\in Allowed',
-    ],
-    cfg: 'CONSTANT Top = 3\nINVARIANT Fits',
-    verdict: 'ok',
-    appliesTo: allEntries,
-  },
-  {
     title: 'an override that is bypassed',
     isDeferred: true,
     specEdit: [

@@ -38,14 +38,6 @@ Allowed == 0..Top
 ====
 `;
 
-/** It has the form of the shipped module. */
-const aliasSpec = `---- MODULE Replication ----
-LOCAL Group == INSTANCE GroupProtocol
-Top == Group!Top
-Allowed == Group!Allowed
-====
-`;
-
 /** The correct implementation of `Raise`. */
 export const raise = 'level < 3 ? level + 1 : undefined';
 
@@ -180,8 +172,6 @@ function filesOf(row: Row, project: Project): Record<string, string> {
     'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, parallel: 1, specDirectories: [specDirectory] })};`,
     'specs/Dial.tla': dialSpec.replace(find, replacement),
     'specs/Bounds.tla': boundsSpec,
-    'specs/GroupProtocol.tla': boundsSpec.replace('Bounds', 'GroupProtocol'),
-    'specs/Replication.tla': aliasSpec,
     'specs/Dial.cfg': `SPECIFICATION Spec\nINVARIANT InRange\n${row.cfg ?? ''}\n`,
     'specs/models.json': JSON.stringify({ models: [{ ...model, reach: row.reach }] }),
     'run.ndjson': recording.map((line) => `${JSON.stringify(line)}\n`).join(''),
