@@ -29,7 +29,7 @@ const startBytes = 256;
  * of zeros is what a crash leaves, and is for the reader of the format to judge.
  */
 export const isUtf16 = (start: Uint8Array): boolean =>
-  /(?<!\0)\0[^\0]/.test(String.fromCharCode(...start.subarray(0, startBytes)));
+  /[^\0]\0[^\0]\0/.test(String.fromCharCode(...start.subarray(0, startBytes)));
 
 export function rejectUtf16(start: Uint8Array, name: string): void {
   if (isUtf16(start)) throw new NotUtf8Error(name, 1);
@@ -73,7 +73,7 @@ export function decodeCutLine(bytes: Uint8Array, name: string, line: number): st
   }
 }
 
-/** Decodes a stream, whose chunks may end within a character. So may the last, after a crash. */
+/** Decodes a stream, whose chunks may end within a character. */
 export async function* decodeChunks(
   chunks: AsyncIterable<Uint8Array>,
   name: string,
@@ -100,7 +100,7 @@ export async function* decodeChunks(
   try {
     streamDecoder.decode();
   } catch {
-    yield cutCharacter;
+    throw new NotUtf8Error(name, line);
   }
 }
 

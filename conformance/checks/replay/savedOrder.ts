@@ -15,9 +15,11 @@ import { FUNCTION, SET } from '../../tla/value/valueStore.ts';
 import type { ModelFacts } from '../modelCheck/modelGraph.ts';
 
 export interface StoredFailure {
-  /** Absent if the failure was given as an object. */
+  /** Absent in a scenario of the explorer. */
   readonly file?: string | undefined;
   readonly setOrder?: SetOrder | undefined;
+  /** In a trace: the members of the sets in its constants and in its steps, in the former order. */
+  readonly members?: Readonly<Record<'constants' | 'steps', readonly string[]>> | undefined;
 }
 
 /** The sets and maps that have more than one order. */
@@ -36,17 +38,24 @@ function hasMetMembersUnsorted(values: ValueTable): boolean {
   });
 }
 
+function hasUnsortedText(texts: readonly string[]): boolean {
+  const values = new ValueTable();
+  for (const text of texts) values.parse(text);
+  return hasMetMembersUnsorted(values);
+}
+
 /** `values` has the states, arguments and constants of the replay. */
 export function isSavedInAnotherOrder(
-  { setOrder }: StoredFailure,
+  { setOrder, members }: StoredFailure,
   values: ValueTable,
   { constants }: ModelFacts,
 ): boolean {
-  if (setOrder !== undefined) return setOrder === 'former' && collectionsIn(values).length > 0;
   // The whole model may have met the members in the order of its cfg.
-  const listed = new ValueTable();
-  for (const text of Object.values(constants)) listed.parse(text);
-  return hasMetMembersUnsorted(values) || hasMetMembersUnsorted(listed);
+  if (setOrder === undefined)
+    return hasMetMembersUnsorted(values) || hasUnsortedText(Object.values(constants));
+  if (setOrder !== 'former' || collectionsIn(values).length === 0) return false;
+  if (members === undefined) return true;
+  return Object.values(members).some((texts) => hasUnsortedText([`{${texts.join(', ')}}`]));
 }
 
 export function anotherOrderGap({ file }: StoredFailure): Gap {

@@ -7,6 +7,7 @@
  */
 import { resolve } from 'node:path';
 import { HeapLimit } from '../../base/limits/heapLimit.ts';
+import { rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { cacheKey, type Cache } from '../../base/cache/cache.ts';
 import type { RecordedSpec } from '../../project/binding/recordedSpec.ts';
@@ -233,12 +234,34 @@ export const limitsOf = (
   memoryMb: options.memoryMb ?? memoryMbDefault,
 });
 
+const optionNames = Object.keys({
+  merge: true,
+  sequential: true,
+  format: true,
+  precisionNs: true,
+  repeatedLogs: true,
+  timeoutMs: true,
+  memoryMb: true,
+  jar: true,
+  signal: true,
+  cache: true,
+  map: true,
+  stepsMax: true,
+  explain: true,
+  keepRuns: true,
+  skipProperties: true,
+  gaps: true,
+  from: true,
+  onProgress: true,
+} satisfies Record<keyof ValidateOptions, true>);
+
 /** Checks that recordings are behaviours of a spec (trace validation), like `bisim validate`. */
 export async function validateTraces(
   target: ValidationTarget,
   paths: readonly string[],
   options: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
+  rejectUnknownOptions('validateTraces', options, optionNames);
   try {
     return await readAndValidate(target, paths, options);
   } catch (error) {

@@ -119,6 +119,7 @@ export class LineSplitter {
   readonly #lineRuns = new LineBlockSplitter();
   readonly #decodeLine: typeof decodeCutLine;
   #line = 1;
+  #hasCrInFirstLine = false;
 
   constructor(name: string, { map }: Pick<ReadRecordingOptions, 'map'>) {
     this.#name = name;
@@ -141,17 +142,20 @@ export class LineSplitter {
   /** The text after the last newline, if there is any. */
   get rest(): string | undefined {
     const { rest } = this.#lineRuns;
-    if (rest.length === 0) return undefined;
-    return this.#checked(decodeCutLine(rest, this.#name, this.#line));
+    const text =
+      rest.length === 0 ? undefined : this.#checked(decodeCutLine(rest, this.#name, this.#line));
+    const lineCount = text === undefined ? this.#line - 1 : this.#line;
+    // A mapping receives the whole log as one line, and might check only its first event.
+    if (lineCount === 1 && this.#hasCrInFirstLine) {
+      const message = `${this.#name}: lines end with a carriage return alone`;
+      throw new UsageError('bad-trace', message, 'Convert the line endings to LF or CRLF.');
+    }
+    return text;
   }
 
   #checked(text: string): string {
     if (!hasHeapFor(parsingBytes(text))) this.#refuse('the heap has room for');
-    // A mapping would receive the whole log as one line, and might check only its first event.
-    if (this.#line === 1 && /\r[^\r]/.test(text)) {
-      const message = `${this.#name}: lines end with a carriage return alone`;
-      throw new UsageError('bad-trace', message, 'Convert the line endings to LF or CRLF.');
-    }
+    if (this.#line === 1) this.#hasCrInFirstLine = /\r[^\r]/.test(text);
     return text.endsWith('\r') ? text.slice(0, -1) : text;
   }
 

@@ -50,6 +50,9 @@ const commandText = (helpAdvice: string, flags: object): ApplicationText => ({
         const bareNames = keys.map((key) => flagName(key).slice('--'.length));
         return new FlagNotFoundError(input, bareNames, aliasName).message;
       },
+      // A value of similar spelling, such as first for fast, may select other checks than were meant.
+      EnumValidationError: ({ input, values }) =>
+        `Expected "${input}" to be one of (${values.join('|')})`,
       ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, input, exception: cause }) => {
         advice = adviceOf(cause) ?? helpAdvice;
         return `--${name} ${input}: ${messageOf(cause)}`.replace(/^--(?=[A-Z])/, '');

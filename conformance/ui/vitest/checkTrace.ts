@@ -1,9 +1,10 @@
 /** Replays saved failures and schedules, counterexamples, and traces of other tools on the code. */
 import { readdirSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
 import { hasSpec, needsSpec } from '../../project/binding/specFreeBinding.ts';
+import type { StoredFailure } from '../../checks/replay/savedOrder.ts';
 import { specFreeReplay } from '../../checks/replay/replayWithoutSpec.ts';
 import { boundModel } from '../../project/config/bindingFiles.ts';
 import { specFiles, type SpecFiles } from '../../project/config/specFiles.ts';
@@ -134,10 +135,14 @@ export function traceFilesOf(paths: readonly string[], from: string): string[] {
 }
 
 /** Returns undefined if `trace` is not meant to be a schedule. */
-function scheduleOf(trace: object | string, from: string): SavedSchedule | undefined {
+function scheduleOf(
+  trace: object | string,
+  testFile: string,
+): (SavedSchedule & StoredFailure) | undefined {
   if (typeof trace === 'string')
-    return trace.endsWith(scheduleExtension) ? readSchedule(trace, from) : undefined;
-  return 'decisions' in trace ? parseSchedule(trace, 'the object') : undefined;
+    return trace.endsWith(scheduleExtension) ? readSchedule(trace, dirname(testFile)) : undefined;
+  if (!('decisions' in trace)) return undefined;
+  return { ...parseSchedule(trace, 'the object'), file: basename(testFile) };
 }
 
 export async function checkTraceFile(
@@ -149,7 +154,7 @@ export async function checkTraceFile(
   const cache = cacheFolder('results');
   const loadOptions = { from: dirname(from), timeoutMs, memoryMb, seed, cache, signal };
   const load = async (): ReturnType<typeof scheduleReplay> => {
-    const schedule = scheduleOf(trace, loadOptions.from);
+    const schedule = scheduleOf(trace, from);
     if (files === undefined) {
       if (schedule === undefined) throw needsSpec(check.binding.name, 'a trace');
       return specFreeReplay(check.binding, {}, [schedule]);
@@ -158,7 +163,8 @@ export async function checkTraceFile(
       requireOverlaps(check.binding);
       return scheduleReplay(files, schedule, loadOptions);
     }
-    const source = typeof trace === 'string' ? trace : { itf: JSON.stringify(trace) };
+    const source =
+      typeof trace === 'string' ? trace : { itf: JSON.stringify(trace), file: basename(from) };
     const traces = await fileTraces(files, [source], loadOptions);
     const settings = replaySettings({ mode: 'trace', seed });
     return { target: { facts: traces.facts, traces }, settings };

@@ -125,7 +125,7 @@ any model, so a given property may be checked within smaller ones. Random walks 
 const overridesSection = `## Overrides
 
 Most operators of \`Replication\` and \`Membership\` are aliases of those in the \`Group\` modules, and a cfg's override of an alias does not
-reach the original. Name its module, as in \`Holders <- [GroupCommit] Eager\`. Without that, the run is inconclusive, and the gap
+reach the original. Name its module, as in \`Holders <- [GroupCommit] Eager\`. Without that, a check is inconclusive, and the gap
 \`bypassed-override\` prints the line to add.`;
 
 export function specsPage(files: FileSet): string {

@@ -26,8 +26,12 @@ it('names the line that is not UTF-8 wherever a chunk ends', async () => {
     await expect(decodeSplit(bytes, at), `split at ${at}`).rejects.toThrow(message);
 });
 
-it('does not take a stream that ends within a character for the text before it', async () => {
-  expect(await decodeSplit(Buffer.from('Zoé').subarray(0, 3), 1)).toBe('Zo\ufffd');
+it('refuses a stream that ends within a character, which may be a letter of Latin-1', async () => {
+  await expect(decodeSplit(Buffer.from('Zoé', 'latin1'), 1)).rejects.toThrow('is not UTF-8 text');
+});
+
+it.each(['a\0b\n', 'step 1\0\0\0\0'])('does not take %j for UTF-16', (log) => {
+  expect(decodeText(Buffer.from(log), 'log')).toBe(log);
 });
 
 it('names a gzipped file that is truncated', async () => {

@@ -30,7 +30,7 @@ export function waiverGap(use: WaiverUse, binding: string, hasFinished: boolean)
     const text = `known bug ${file}: ${summary}\nwaived: ${scope}`;
     return gap('waived-failure', text, { name: binding, count, accepted: reason });
   }
-  if (hasFinished && use.hasAnotherOrder) return anotherOrderGap(use);
+  if (hasFinished && isRepeated && use.hasAnotherOrder) return anotherOrderGap(use);
   if (hasFinished && isRepeated)
     return gap('unused-waiver', `the known bug ${file} no longer occurs (${reason})`, {
       name: file,

@@ -32,6 +32,7 @@ it.each([
 it('refuses to accept an id that does not exist', () => {
   const accept = { 'order-of-sets': 'safe' };
   expect(() => gapPolicySchema.parse({ accept })).toThrow('there is no gap');
+  expect(() => conclude(passWith(), { accept })).toThrow('there is no gap');
 });
 
 it('accepts a gap only by its own id', () => {

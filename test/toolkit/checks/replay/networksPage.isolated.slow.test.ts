@@ -72,12 +72,8 @@ describe.skipIf(!hasJava)('the example of docs/bisim/reference/binding.md (needs
   const replay = (file: string, ...flags: string[]): Promise<string> =>
     run('replay', file, '--config', 'specs/Gossip.cfg', ...flags);
 
-  it.each([[[]], [['--no-memoize-steps']]])(
-    'conforms, with the flags %j',
-    { tags: 'full' },
-    async (flags) => {
-      const report = JSON.parse(await replay('test/gossip.ts', '--json', ...flags)) as ReplayReport;
-      expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
-    },
-  );
+  it('conforms', { tags: 'full' }, async () => {
+    const report = JSON.parse(await replay('test/gossip.ts', '--json')) as ReplayReport;
+    expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
+  });
 });

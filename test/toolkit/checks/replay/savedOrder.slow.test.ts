@@ -153,11 +153,16 @@ async function repeat(binding: AnyRunningBinding, traces: string[], gaps: GapPol
 }
 
 /** Returns a copy of a saved trace or schedule that states this order. */
-function withOrder(tree: SourceTree, path: string, setOrder: string | undefined): string {
+function withOrder(
+  tree: SourceTree,
+  path: string,
+  setOrder: string | undefined,
+  members?: object,
+): string {
   const file = JSON.parse(readFileSync(path, 'utf8'));
   const meta = file['#meta'];
   if (meta === undefined) file.setOrder = setOrder;
-  else meta.bisim = JSON.stringify({ ...JSON.parse(meta.bisim), setOrder });
+  else meta.bisim = JSON.stringify({ ...JSON.parse(meta.bisim), setOrder, members });
   const name = meta === undefined ? 'old.schedule.json' : 'old.itf.json';
   tree.write({ [name]: file });
   return tree.path(name);
@@ -249,3 +254,24 @@ it.each([
     expect((await repeat(drain(fixed), traces)).verdict).toBe('ok');
   },
 );
+
+it.each([
+  { constants: ['"central"', '"east"', '"west"'], verdict: 'ok' },
+  { constants: ['"central"', '"west"', '"east"'], verdict: 'unknown' },
+])(
+  'gives $verdict for a repaired trace that records the order $constants',
+  async ({ constants, verdict }) => {
+    const tree = new SourceTree(files);
+    const saved = await saveFailure(tree, skippingDrain(tree, 0));
+    const traces = [withOrder(tree, saved, 'former', { constants, steps: [] })];
+    expect((await repeat(skippingDrain(tree, fixed), traces)).verdict).toBe(verdict);
+  },
+);
+
+it('passes a replay without races, although a waived race has the former order', async () => {
+  const tree = new SourceTree(files);
+  const broken = racingDrain(tree, 0);
+  const waivers = { [withOrder(tree, await saveFailure(tree, broken), 'former')]: 'a known bug' };
+  const options = { checker: 'engine', mode: 'tours', gaps: {} } as const;
+  expect((await replayBinding({ ...broken, waivers }, options)).report.verdict).toBe('ok');
+});

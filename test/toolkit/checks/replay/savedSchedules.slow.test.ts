@@ -94,6 +94,18 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
     },
   );
 
+  it('does not pass in the explorer if it was found in another order of sets', async () => {
+    const former = read('race.json').replaceAll(/("setOrder": ?)"sorted"/g, '$1"former"');
+    project.write({ 'job.ts': fixedBinding, 'former.json': former });
+    const paths = ['job.ts', 'former.json'].map((file) => join(project.root, file));
+    const { api, close } = await startExplorer(paths);
+    onTestFinished(close);
+    await api.scenario({ index: 0 });
+    const { status, note } = await api.rerun({ index: 0 });
+    expect(status).toBe('unknown');
+    expect(note).toContain('another order');
+  });
+
   it.skipIf(!executablePath)(
     'is drawn in each page, and rerun by the explorer',
     { tags: 'full' },

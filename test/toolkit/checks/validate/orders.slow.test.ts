@@ -240,4 +240,9 @@ describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
     expect(traces).toMatchObject([{ verdict: 'unknown', matched: 1 }]);
     expect(problems.join()).toMatch(/^open: .* open-bob:2 .* not all were tried: .* 3 steps/);
   });
+
+  it('are not checked with an unknown option', async () => {
+    const validating = validateTraces(await bindPenSpec(), [], { orderStepsMax: 3 } as never);
+    await expect(validating).rejects.toThrow('validateTraces has no option `orderStepsMax`');
+  });
 });

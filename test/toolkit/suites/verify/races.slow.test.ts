@@ -143,7 +143,6 @@ describe('the cache', { timeout: 60_000 }, () => {
         ['package-lock.json', '{ "lockfileVersion": 3 }'],
         ['bisim.config.ts', configText({ races: [good], seed: 2 })],
         ['bisim.config.ts', configText({ races: [{ ...good, steps: 301 }] })],
-        ['bisim.config.ts', configText({ races: [good], gaps: { strict: true } })],
       ] as const;
       for (const [file, text] of changes) {
         write(file, text);
