@@ -25,11 +25,12 @@ const decoder = strictDecoder();
 const startBytes = 256;
 
 /**
- * UTF-16 without a mark can be valid UTF-8, but has a zero byte between its ASCII characters. A run
- * of zeros is what a crash leaves, and is for the reader of the format to judge.
+ * UTF-16 without a mark can be valid UTF-8, but has single zero bytes between its ASCII characters,
+ * as the header of a tar archive has between its fields. One such byte, or the run of zeros that a
+ * crash leaves, is for the reader of the format to judge.
  */
 export const isUtf16 = (start: Uint8Array): boolean =>
-  /[^\0]\0[^\0]\0/.test(String.fromCharCode(...start.subarray(0, startBytes)));
+  /[^\0]\0[^\0]+\0(?!\0)/.test(String.fromCharCode(...start.subarray(0, startBytes)));
 
 export function rejectUtf16(start: Uint8Array, name: string): void {
   if (isUtf16(start)) throw new NotUtf8Error(name, 1);
