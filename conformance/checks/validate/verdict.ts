@@ -115,7 +115,9 @@ export function doubtGaps(
   return [
     ...gapsOf('unfinished', unfinished, { next: 'Raise that limit, or validate a shorter run.' }),
     ...gapsOf('undecided', undecided, { next: 'Correct that, and validate the run again.' }),
-    ...gapsOf('unchecked-trace', [vacuous]),
+    ...gapsOf('nothing-checked', [vacuous], {
+      next: 'Record a run that has events of the spec. If a log has them, correct its mapping.',
+    }),
   ];
 }
 

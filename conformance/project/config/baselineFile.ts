@@ -4,7 +4,14 @@ import { z } from 'zod';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
-import { keyOfEntry, type Baseline } from '../../base/verdict/baseline.ts';
+import {
+  keyOfEntry,
+  mergeEntries,
+  type Baseline,
+  type BaselineEntry,
+} from '../../base/verdict/baseline.ts';
+import { successorOf } from '../../base/verdict/formerIds.ts';
+import { isGapId } from '../../base/verdict/gapKinds.ts';
 import { NotUtf8Error, readText } from '../../base/io/utf8.ts';
 
 const format = 'bisim.baseline.1';
@@ -40,8 +47,16 @@ const fileSchema = z.strictObject({
     .optional(),
 });
 
+const withCurrentId = (entry: BaselineEntry): BaselineEntry =>
+  isGapId(entry.id) ? entry : { ...entry, id: successorOf(entry.id) ?? entry.id };
+
 /** Returns undefined only if there is no such file. */
 export function readBaseline(path: string): Baseline | undefined {
+  const stored = readAsStored(path);
+  return stored && { ...stored, gaps: mergeEntries(stored.gaps.map(withCurrentId)) };
+}
+
+function readAsStored(path: string): Baseline | undefined {
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return undefined;
   try {
     const text = readText(path);
@@ -65,7 +80,7 @@ export function writeBaseline(path: string, baseline: Baseline): void {
   const samples = baseline.samples.toSorted((a, b) => (a.binding < b.binding ? -1 : 1));
   const content = { schema: format, gaps, samples, functions: baseline.functions };
   // Writing an equal file would undo the work of a formatter.
-  if (JSON.stringify(content) === JSON.stringify(readBaseline(path))) return;
+  if (JSON.stringify(content) === JSON.stringify(readAsStored(path))) return;
   try {
     writeAtomicallySync(path, `${JSON.stringify(content, null, 2)}\n`);
   } catch (cause) {

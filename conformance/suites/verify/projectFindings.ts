@@ -163,10 +163,10 @@ function bindingFindings(
       project.models.some(
         ({ specDirectory, binding }) => specDirectory === subject && binding !== undefined,
       );
-    const advice = isDisplaced && {
-      next: 'A binding takes precedence over `exec`. Give the adapter a spec directory of its own, or run it with bisim replay --exec.',
-    };
-    return { claims: [], gaps: [gap('unchecked-binding', text, { subject, name, ...advice })] };
+    const next = isDisplaced
+      ? 'A binding takes precedence over `exec`. Give the adapter a spec directory of its own, or run it with bisim replay --exec.'
+      : 'Set "replay": true for a model of its spec in models.json.';
+    return { claims: [], gaps: [gap('nothing-checked', text, { subject, name, next })] };
   }
   const isLongOnly = tier !== 'long' && users.every(({ row }) => row.tier === 'long');
   const text = `the ${kind} ${name} was not run: all of its models need --tier long`;
@@ -210,11 +210,15 @@ export function skipGaps(
       }),
     ),
     ...omitted.map((each) =>
-      gap('other-tier', `the ${tierName(each.tier)} tier did not run: ${omittedChecksText(each)}`, {
-        name: each.tier,
-        next: `Run ${each.command}.`,
-        accepted: `it is left to ${each.command}`,
-      }),
+      gap(
+        'not-selected',
+        `the ${tierName(each.tier)} tier did not run: ${omittedChecksText(each)}`,
+        {
+          name: each.tier,
+          next: `Run ${each.command}.`,
+          accepted: `it is left to ${each.command}`,
+        },
+      ),
     ),
   ];
 }

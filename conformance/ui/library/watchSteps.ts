@@ -132,7 +132,7 @@ class StepMonitor<S> implements StepWatch<S> {
       gaps.push(
         gap('undecided', `monitoring stopped: ${String(this.#error)}`, { ...details, next }),
       );
-    } else if (this.judged === 0) gaps.push(gap('unchecked-trace', 'no step was checked', details));
+    } else if (this.judged === 0) gaps.push(gap('nothing-checked', 'no step was checked', details));
     if (this.undecided > 0)
       gaps.push(
         gap('undecided-step', 'a step got no verdict', { ...details, count: this.undecided }),

@@ -173,7 +173,7 @@ it('counts the checks of other tiers, and still lists other skipped checks', () 
   expect(text).toMatch(
     /Not checked +left to bisim verify: 1 model\n[^]*\[skipped-check\] .*no solver\n/,
   );
-  expect(text).toContain('[other-tier]');
+  expect(text).toContain('[not-selected]');
 });
 
 it('warns of an unused acceptance only if no omitted tier can need it, or with --verbose', () => {

@@ -27,7 +27,7 @@ describe('conclude', () => {
       'a forgotten binding',
       { claims: [safe, { ...unchecked, kind: 'binding' }] },
       4,
-      ['unchecked-binding'],
+      ['nothing-checked'],
     ],
     ['a limit', { claims: [safe, unchecked], gaps: [timeLimit] }, 4, ['unfinished']],
     ['an error', { claims: [safe], errors: ['usage', 'environment'] }, 3, []],

@@ -8,6 +8,7 @@ import { mutateGaps } from '../../../../conformance/base/verdict/gaps/mutate.ts'
 import { proveGaps } from '../../../../conformance/base/verdict/gaps/prove.ts';
 import { replayGaps } from '../../../../conformance/base/verdict/gaps/replay.ts';
 import { scheduleGaps } from '../../../../conformance/base/verdict/gaps/schedules.ts';
+import { storeGaps } from '../../../../conformance/base/verdict/gaps/stores.ts';
 import { validateGaps } from '../../../../conformance/base/verdict/gaps/validate.ts';
 import { verifyGaps } from '../../../../conformance/base/verdict/gaps/verify.ts';
 
@@ -25,6 +26,7 @@ export const gapTables: readonly GapTable[] = [
   { title: 'Proofs', kinds: proveGaps, commands: ['prove'] },
   { title: 'Replay', kinds: replayGaps, commands: ['replay', 'coverage'] },
   { title: 'Schedules and faults', kinds: scheduleGaps, commands: ['replay'] },
+  { title: 'Stores, and races without a spec', kinds: storeGaps, commands: ['replay'] },
   { title: 'Mutation testing', kinds: mutateGaps, commands: ['mutate'] },
   { title: 'Trace validation', kinds: validateGaps, commands: ['validate'] },
   { title: 'Client histories', kinds: historyGaps, commands: ['linearize'] },

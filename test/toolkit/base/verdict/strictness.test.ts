@@ -6,7 +6,6 @@ import {
   type GapId,
   type GapKind,
 } from '../../../../conformance/base/verdict/gapKinds.ts';
-import { gapClassOf } from '../../../../conformance/base/verdict/gaps/gapKind.ts';
 import { gapPolicySchema } from '../../../../conformance/config.ts';
 import { rejectInvalidOptions } from '../../../../conformance/project/config/libraryOptions.ts';
 
@@ -20,7 +19,7 @@ it.each([
   [true, 4],
   ['0.6', 4],
 ] as const)('strict: %j exits with %i on every kind of fact', (strict, exitCode) => {
-  const facts = Object.entries<GapKind>(gapKinds).filter(([, kind]) => gapClassOf(kind) === 'fact');
+  const facts = Object.entries<GapKind>(gapKinds).filter(([, kind]) => kind.class === 'fact');
   for (const [id] of facts) {
     const conclusion = conclude(passWith(id), { strict });
     expect(conclusion.exitCode, id).toBe(exitCode);

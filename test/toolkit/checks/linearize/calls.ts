@@ -16,4 +16,4 @@ export const gapsOf = ({ gaps }: HistoryFindings): string[] =>
   gaps.map(({ id, name }) => (name === undefined ? id : `${id}:${name}`));
 
 export const timedOut = { status: 'info', return: null };
-export const nothingCompared = 'unchecked-history:linearizable';
+export const nothingCompared = 'nothing-checked:linearizable';

@@ -316,7 +316,7 @@ describe.skipIf(!hasJava)('validate', () => {
   it('fails if nothing was checked', async () => {
     const none = recordings.write('none', [header]);
     const outcome = await validateFiles([none]);
-    expect(outcome).toMatchObject({ exitCode: 4, gaps: [{ id: 'unchecked-trace' }] });
+    expect(outcome).toMatchObject({ exitCode: 4, gaps: [{ id: 'nothing-checked' }] });
     await expect(validateFiles([])).rejects.toThrow('no trace is named');
   });
 });

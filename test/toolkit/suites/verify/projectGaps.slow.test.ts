@@ -34,7 +34,7 @@ describe.skipIf(!hasJava)('verify', () => {
     for (const flags of [[], ['--only', 'specs']])
       expect(await verify({ specDirectories: [room] }, [checkedOnly], {}, flags)).toMatchObject({
         exitCode: 4,
-        ids: ['unchecked-binding', 'unlisted-mutants'],
+        ids: ['nothing-checked', 'unlisted-mutants'],
       });
   });
 

@@ -265,7 +265,7 @@ describe('toBeLinearizable', () => {
   it('accepts writes alone, but not with a read that was never answered', () => {
     expect([put]).toBeLinearizable();
     const unanswered = { ...freshRead, result: null, return: null, status: 'info' };
-    expect(() => expect([put, unanswered]).toBeLinearizable()).toThrow('[unchecked-history]');
+    expect(() => expect([put, unanswered]).toBeLinearizable()).toThrow('[nothing-checked]');
   });
 
   it('never accepts an empty history, and refuses an unknown model', () => {

@@ -1,0 +1,119 @@
+/**
+ * The gap ids that a stored baseline or a config may still name. The reader of baselines maps each
+ * to its successor. In a config it is an error, since accepting the successor may accept more.
+ */
+
+/** The ids that were merged into each of today's. */
+const mergedIds: Readonly<Record<string, readonly string[]>> = {
+  'nothing-checked': [
+    'unchecked-binding',
+    'unchecked-history',
+    'unchecked-trace',
+    'vacuous-proof',
+    'write-only-history',
+    'no-process-order',
+    'unbounded-staleness',
+    'constant-state',
+    'no-rule-applies',
+    'unanswered-operation',
+    'unchecked-writes',
+    'mostly-waived',
+  ],
+  unfinished: [
+    'unchecked-mutant',
+    'search-ended-by-spec',
+    'short-races-unfinished',
+    'missing-behaviour',
+  ],
+  'unchecked-property': ['ignored-cfg-section'],
+  'unchecked-rule': ['no-candidate', 'skipped-goal'],
+  'not-selected': ['other-tier', 'replay-shard', 'other-shards', 'unselected-mutants'],
+  'skipped-property': ['skipped-temporal-check'],
+  'suspect-input': ['unread-value', 'missing-outcomes'],
+  'ineffective-formula': [
+    'constant-property',
+    'tautology',
+    'unknown-string',
+    'ineffective-except',
+    'unrelated-subscript',
+    'assumed-property',
+    'ignored-conjunct',
+    'ignored-text',
+    'trivial-property',
+    'unlisted-rule',
+  ],
+  'replaced-definition': ['partial-override'],
+  'action-never-taken': ['action-not-shown-enabled'],
+  'ignored-setting': ['ignored-constant'],
+  'tlc-only': ['unconfirmed-liveness'],
+  'unchecked-combination': ['combination-liveness'],
+  'fixed-constant': ['not-inductive-elsewhere', 'undecided-instance', 'hidden-assumption'],
+  'behind-failure': ['often-waived'],
+  'waived-failure': ['waived-check', 'run-cut-short'],
+  'unrun-code': ['unreached-mutant'],
+  'unmeasured-code': ['unaudited-binding'],
+  'repeated-element': ['repeated-elements'],
+  'property-unchecked-for-code': ['goal-on-hidden-variable'],
+  'no-schedule-bound': ['unvisited-states'],
+  'excused-error': ['undeclared-conflict'],
+  'unchecked-final-state': ['variable-unchecked-after-fault'],
+  'unscheduled-step': ['unscheduled-callback', 'unscheduled-commit', 'unawaited-store-call'],
+  'unguarded-connection': ['unguarded-child'],
+  'unfired-timers': ['pending-timer'],
+  'unrecorded-value': [
+    'incomplete-event',
+    'unconstrained-event',
+    'unrecorded-variable',
+    'unrecorded-argument',
+    'unnamed-action',
+    'empty-recording',
+  ],
+  'coarse-times': [
+    'assumed-precision',
+    'rounded-time',
+    'unordered-processes',
+    'no-real-time-order',
+  ],
+  'ignored-field': ['ignored-record'],
+  'ambiguous-form': ['mixed-types', 'normalized-values', 'merged-spellings'],
+  'weak-workload': ['constant-values', 'trivial-transactions', 'isolated-processes'],
+  'undecided-step': ['undecided-cluster-history'],
+  'incomplete-view': ['inferred-learners', 'unjudged-members', 'constant-field', 'sorted-values'],
+  'event-never-happened': ['event-without-effect', 'no-outage', 'no-restarts'],
+  'no-rules': ['no-history-check', 'no-convergence-check'],
+  'shared-state': ['state-survives-crash'],
+  'binding-model-not-replayed': ['binding-in-long-tier'],
+  'unnamed-violation': ['only-expected-violations'],
+  'unlisted-file': ['unlisted-cfg', 'unlisted-binding', 'unlisted-mutants'],
+  'changed-unchecked-code': ['no-longer-called'],
+};
+
+const isAnError = 'what it reported is now an error';
+
+/** What became of the ids that have no successor. */
+const removedIds: Readonly<Record<string, string>> = {
+  'repeated-constant': isAnError,
+  'unknown-setting': isAnError,
+  'ignored-model': isAnError,
+  'nothing-to-mutate': isAnError,
+  'no-tours': isAnError,
+  'repeated-key': isAnError,
+  'code-without-binding': isAnError,
+  'overridden-constant': "the cfg's value is now the one that is checked",
+  'equivalent-mutant': 'such mutants are now only counted',
+  'invalid-mutant': 'such mutants are now only counted',
+  'unsplit-statements': 'it is a limit of every search, which the manual states',
+  'unscheduled-waiters': 'it is a limit of every search, which the manual states',
+  'bounded-control': 'nothing reports it',
+  'no-goals': 'nothing reports it',
+};
+
+export const successorOf = (id: string): string | undefined =>
+  Object.keys(mergedIds).find((successor) => mergedIds[successor]!.includes(id));
+
+/** Says what to write in place of a former id. Undefined for any other text. */
+export function formerIdAdvice(id: string): string | undefined {
+  if (Object.hasOwn(removedIds, id)) return `${removedIds[id]}, so delete this key`;
+  const successor = successorOf(id);
+  return successor && `it is now part of "${successor}"`;
+}
