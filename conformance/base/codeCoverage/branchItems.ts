@@ -25,7 +25,8 @@ export function branchItems(
   const siteOf = (branch: CodeBlock): CodeSite => {
     const syntax = syntaxOf(branch);
     const copies = blocksBySyntax.get(syntax)!.length;
-    return copies === 1 ? { syntax } : { syntax, copies };
+    const site = { syntax, functionSyntax: functionOf(branch).syntax };
+    return copies === 1 ? site : { ...site, copies };
   };
   return branches.map((branch) => {
     const { line, endLine, column = 1, sharesLine, text } = branch;

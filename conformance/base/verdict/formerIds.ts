@@ -2,6 +2,7 @@
  * The gap ids that a stored baseline or a config may still name. The reader of baselines maps each
  * to its successor. In a config it is an error, since accepting the successor may accept more.
  */
+import type { BaselineEntry } from './baseline.ts';
 
 /** The ids that were merged into each of today's. */
 const mergedIds: Readonly<Record<string, readonly string[]>> = {
@@ -55,6 +56,7 @@ const mergedIds: Readonly<Record<string, readonly string[]>> = {
   'repeated-element': ['repeated-elements'],
   'property-unchecked-for-code': ['goal-on-hidden-variable'],
   'no-schedule-bound': ['unvisited-states'],
+  'excused-result': ['conflicting-answers'],
   'excused-error': ['undeclared-conflict'],
   'unchecked-final-state': ['variable-unchecked-after-fault'],
   'unscheduled-step': ['unscheduled-callback', 'unscheduled-commit', 'unawaited-store-call'],
@@ -88,6 +90,20 @@ const mergedIds: Readonly<Record<string, readonly string[]>> = {
   'changed-unchecked-code': ['no-longer-called'],
 };
 
+/** For an id that now blocks, the id of those of its gaps that a baseline may still carry. */
+const splitIds: ReadonlyMap<string, string> = new Map([['skipped-check', 'recorded-graph']]);
+
+/** For a former id whose gaps had no name, the name that now tells them from its successor's others. */
+const givenNames: ReadonlyMap<string, string> = new Map([
+  ['inferred-learners', 'learners'],
+  ['no-candidate', 'VotesForLaterLog'],
+  ['no-convergence-check', 'convergence'],
+  ['no-outage', 'outage'],
+  ['no-restarts', 'restart'],
+  ['sorted-values', 'order'],
+  ['unlisted-mutants', 'mutants.json'],
+]);
+
 const isAnError = 'what it reported is now an error';
 
 /** What became of the ids that have no successor. */
@@ -97,7 +113,6 @@ const removedIds: Readonly<Record<string, string>> = {
   'ignored-model': isAnError,
   'nothing-to-mutate': isAnError,
   'no-tours': isAnError,
-  'repeated-key': isAnError,
   'code-without-binding': isAnError,
   'overridden-constant': "the cfg's value is now the one that is checked",
   'equivalent-mutant': 'such mutants are now only counted',
@@ -108,12 +123,19 @@ const removedIds: Readonly<Record<string, string>> = {
   'no-goals': 'nothing reports it',
 };
 
-export const successorOf = (id: string): string | undefined =>
+const successorOf = (id: string): string | undefined =>
   Object.keys(mergedIds).find((successor) => mergedIds[successor]!.includes(id));
+
+export function migratedEntry(entry: BaselineEntry): BaselineEntry {
+  const id = successorOf(entry.id) ?? splitIds.get(entry.id);
+  return id === undefined ? entry : { ...entry, id, name: entry.name ?? givenNames.get(entry.id) };
+}
 
 /** Says what to write in place of a former id. Undefined for any other text. */
 export function formerIdAdvice(id: string): string | undefined {
   if (Object.hasOwn(removedIds, id)) return `${removedIds[id]}, so delete this key`;
   const successor = successorOf(id);
-  return successor && `it is now part of "${successor}"`;
+  if (successor === undefined) return undefined;
+  const name = givenNames.has(id) ? `, with the name "${givenNames.get(id)}"` : '';
+  return `it is now part of "${successor}"${name}`;
 }

@@ -4,14 +4,8 @@ import { z } from 'zod';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeAtomicallySync } from '../../base/io/writeAtomically.ts';
-import {
-  keyOfEntry,
-  mergeEntries,
-  type Baseline,
-  type BaselineEntry,
-} from '../../base/verdict/baseline.ts';
-import { successorOf } from '../../base/verdict/formerIds.ts';
-import { isGapId } from '../../base/verdict/gapKinds.ts';
+import { keyOfEntry, mergeEntries, type Baseline } from '../../base/verdict/baseline.ts';
+import { migratedEntry } from '../../base/verdict/formerIds.ts';
 import { NotUtf8Error, readText } from '../../base/io/utf8.ts';
 
 const format = 'bisim.baseline.1';
@@ -21,7 +15,13 @@ export const baselineEntrySchema = z.strictObject({
   subject: z.string().optional(),
   name: z.string().optional(),
   content: z.string().optional(),
-  site: z.object({ syntax: z.string(), copies: z.int().positive().optional() }).optional(),
+  site: z
+    .object({
+      syntax: z.string(),
+      copies: z.int().positive().optional(),
+      functionSyntax: z.string().optional(),
+    })
+    .optional(),
   count: z.int().positive(),
   text: z.string().optional(),
 });
@@ -47,13 +47,10 @@ const fileSchema = z.strictObject({
     .optional(),
 });
 
-const withCurrentId = (entry: BaselineEntry): BaselineEntry =>
-  isGapId(entry.id) ? entry : { ...entry, id: successorOf(entry.id) ?? entry.id };
-
 /** Returns undefined only if there is no such file. */
 export function readBaseline(path: string): Baseline | undefined {
   const stored = readAsStored(path);
-  return stored && { ...stored, gaps: mergeEntries(stored.gaps.map(withCurrentId)) };
+  return stored && { ...stored, gaps: mergeEntries(stored.gaps.map(migratedEntry)) };
 }
 
 function readAsStored(path: string): Baseline | undefined {

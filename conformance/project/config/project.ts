@@ -89,7 +89,6 @@ export interface SpecDirectory {
   readonly bindings: readonly string[];
   readonly exec: string | undefined;
   readonly code: readonly string[];
-  readonly hasUnboundCode: boolean;
   readonly unlistedCfgs: readonly string[];
   readonly unlistedMutants: boolean;
 }
@@ -219,6 +218,12 @@ function describeDirectory(
 ): SpecDirectory {
   const folder = resolve(root, specs);
   const bindings = [binding].flat().map((path) => resolve(root, path));
+  if (code.length > 0 && bindings.length === 0 && (exec ?? harness) === undefined)
+    throw new UsageError(
+      'no-binding',
+      `the config names the \`code\` of ${specs}, but nothing that runs it`,
+      "Add `binding: 'FILE'` beside `code` in bisim.config.ts. To check only the spec, remove `code`.",
+    );
   const unused = readdirSync(folder).filter((name) => !usedFiles.has(join(folder, name)));
   const nested = nestedCfgs(folder, specFolders)
     .filter((path) => !usedFiles.has(path))
@@ -228,7 +233,6 @@ function describeDirectory(
     bindings,
     exec,
     code,
-    hasUnboundCode: code.length > 0 && bindings.length === 0 && (exec ?? harness) === undefined,
     unlistedCfgs: [...unused.filter((name) => name.endsWith('.cfg')), ...nested].sort(),
     unlistedMutants: unused.includes('mutants.json'),
   };

@@ -1,9 +1,8 @@
 /** Words what `verify` found about its baseline, for every reporter. */
 import { groupBy } from '../../base/collections/groupBy.ts';
-import { sum } from '../../base/collections/sum.ts';
 import { verifyCommand, type TierSelection } from '../../base/limits/tiers.ts';
 import { counted } from '../../base/text/quantities.ts';
-import type { BaselineEntry } from '../../base/verdict/baseline.ts';
+import { gapCountOf, type BaselineEntry } from '../../base/verdict/baseline.ts';
 import type { BaselineReport } from '../../results/schemas/baselineReport.ts';
 import { entryQuotation } from '../../results/verify/entryQuotation.ts';
 
@@ -12,8 +11,6 @@ interface BaselineRun {
   readonly strict?: boolean | undefined;
   readonly tier?: TierSelection | undefined;
 }
-
-const entries = (count: number): string => counted(count, 'entry', 'entries');
 
 function entryLines(entry: BaselineEntry): string[] {
   const { id, subject, name, content } = entry;
@@ -31,12 +28,12 @@ const kindOf = ({ id, content }: BaselineEntry): string =>
   id === 'unrun-code' && content !== undefined ? 'branch' : id;
 
 function kindText(kind: string, group: readonly BaselineEntry[]): string {
-  const count = sum(group, (entry) => entry.count);
+  const count = gapCountOf(group);
   if (kind === 'branch') return counted(count, 'branch', 'branches');
   if (kind === 'surviving-mutant') return counted(count, 'surviving mutant');
   if (kind === 'no-schedule-bound')
     return `${counted(count, 'unfinished search', 'unfinished searches')} for races`;
-  return `${counted(group.length, 'gap')} [${kind}]`;
+  return `${counted(count, 'gap')} [${kind}]`;
 }
 
 function knownLines({ file, carried, known }: BaselineReport): string[] {
@@ -54,9 +51,9 @@ function updateLines({ file, update, stale }: BaselineReport): string[] {
   if (update === undefined) return [];
   if (update.isRefused)
     return [
-      `${file} was not written, because a baseline cannot cover a run that failed or did not finish.`,
+      `${file} was not written, because a baseline covers no failure, and no gap that prevents a pass in every project.`,
     ];
-  const change = `This run added ${entries(update.added)} to ${file}, and removed ${update.removed}.`;
+  const change = `This run added ${counted(update.added, 'gap')} to ${file}, and removed ${update.removed}.`;
   if (stale !== undefined) return [change];
   return [
     `${change} It left out checks, so it kept the entries that those may need.`,
@@ -69,9 +66,9 @@ function staleLines({ baseline, tier }: BaselineRun, staleMax: number): string[]
   const byCause = groupBy(baseline?.stale ?? [], ({ cause }) => cause);
   const section = (stale: readonly BaselineEntry[], one: string, many: string): string[] => {
     if (stale.length === 0) return [];
-    const advice = `Run ${verifyCommand(tier)} --prune-baseline to remove ${stale.length === 1 ? 'it' : 'them'}:`;
+    const advice = `Run ${verifyCommand(tier)} --prune-baseline to remove ${gapCountOf(stale) === 1 ? 'it' : 'them'}:`;
     return [
-      `${counted(stale.length, one, many)}. ${advice}`,
+      `${counted(gapCountOf(stale), one, many)}. ${advice}`,
       ...stale.slice(0, staleMax).flatMap(entryLines),
       ...(stale.length > staleMax ? ['  and more (see --verbose)'] : []),
     ];

@@ -6,6 +6,7 @@
  *
  * Invariant: The last line's first word is derived from the exit code, so the two always agree.
  */
+import { entriesOf, gapCountOf } from '../../base/verdict/baseline.ts';
 import { isOpen } from '../../base/verdict/conclude.ts';
 import { withLauncher } from '../../base/io/launcher.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
@@ -57,7 +58,9 @@ export function outcomeText(outcome: Outcome, verbose = false, style?: LineStyle
   // A gap that the text shows as a failure is not listed again, but counts as in other reports.
   const openCount = (report.gaps ?? listed.gaps)?.filter(isOpen).length ?? 0;
   const gaps = openCount === 0 ? '' : `; ${counted(openCount, 'open gap')}`;
-  const carriedCount = listed.gaps?.filter(({ isCarried }) => isCarried).length ?? 0;
+  const carriedCount = gapCountOf(
+    entriesOf(listed.gaps?.filter(({ isCarried }) => isCarried) ?? []),
+  );
   const carried = carriedCount === 0 ? '' : `; ${counted(carriedCount, 'gap')} in the baseline`;
   const waivers = (report.gaps ?? listed.gaps ?? []).filter(({ id }) => id === 'waived-failure');
   const waived = waivers.length === 0 ? '' : '; known bugs are waived';

@@ -289,6 +289,8 @@ export const verifyReportSchema = z.object({
       reason: z.string(),
       /** The flag that left the check out. Absent if it was selected, but could not run. */
       cause: z.enum(['tier', 'only', 'shard']).optional(),
+      /** Whether an earlier run made this check, and recorded its result with the graph. */
+      isRecorded: z.boolean().optional(),
     }),
   ),
   /** What the config says that each tier covers. */

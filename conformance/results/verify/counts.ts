@@ -32,8 +32,8 @@ export function countsOf({
   };
 }
 
-/** Counts the mutants of mutants.json and the sampled ones together, without known survivors. */
+/** Counts the mutants of mutants.json and the sampled ones together. */
 export function killedMutants({ mutants = [], sampledMutants = [] }: Partial<Checks>): Share {
-  const all = [...mutants, ...sampledMutants.filter(({ isKnown }) => !isKnown)];
+  const all = [...mutants, ...sampledMutants];
   return { part: all.filter(({ verdict }) => verdict === 'killed').length, whole: all.length };
 }

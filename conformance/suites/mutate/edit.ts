@@ -185,10 +185,8 @@ function withSites(mutants: readonly Mutant[], root: string): Mutant[] {
     const content = contentOf(mutant);
     const equals = byContent.get(content)!;
     const syntax = `${mutant.inside}#${fingerprintOf([content, equals.indexOf(mutant)])}`;
-    return {
-      ...mutant,
-      site: equals.length === 1 ? { syntax } : { syntax, copies: equals.length },
-    };
+    const site = { syntax, functionSyntax: mutant.syntax.ofFunction };
+    return { ...mutant, site: equals.length === 1 ? site : { ...site, copies: equals.length } };
   });
 }
 

@@ -4,7 +4,8 @@
  *
  *     if (log.at(-1) !== term) return undefined;    // never ran, so no check misses it
  *
- * Only the source can tell the two apart. It does so in a partial run too.
+ * Only the source can tell the two apart. It does so in a partial run too. Moving that line below
+ * the write that it guards has the same effect, so any edit of its function counts.
  */
 import { resolve } from 'node:path';
 import { branchItems } from '../../base/codeCoverage/branchItems.ts';
@@ -20,7 +21,7 @@ import { currentBlocks, currentMutants } from './currentSource.ts';
 
 /** Each list has entries of the baseline itself. */
 export interface Fates {
-  /** Their code was deleted or rewritten. */
+  /** Their code was deleted, or is still unchecked in a function that was edited. */
   readonly changed: readonly BaselineEntry[];
   /** Their branch ran, or their mutant was killed. */
   readonly checked: readonly BaselineEntry[];
@@ -60,22 +61,29 @@ export async function fatesOf(
   const uncalled = new Set<CodeBlock>();
   for (const entry of listed) {
     const file = fileOf(entry);
-    if (file === undefined || stillOccurs(entry, occurring)) continue;
+    if (file === undefined || occursUnchanged(entry, occurring)) continue;
     const all = entry.id === 'unrun-code' ? await branchesIn(file) : mutantsIn(file);
     const places = all.filter((place) => isPlaceOf(entry, place));
     if (hasLostCopies(entry, places)) changed.push(entry);
     else if (places.every(({ isChecked }) => isChecked)) checked.push(entry);
+    else if (!places.some(({ site }) => hasSameFunction(entry, site))) changed.push(entry);
     else if (places.every(({ owner }) => owner?.ran === false)) uncalled.add(places[0]!.owner!);
   }
   return { changed, checked, uncalled: [...uncalled] };
 }
 
 /** The text of an entry has only some lines of a condition, so its syntax decides if it has one. */
-function stillOccurs(entry: BaselineEntry, occurring: readonly BaselineEntry[]): boolean {
+function occursUnchanged(entry: BaselineEntry, occurring: readonly BaselineEntry[]): boolean {
   const syntax = entry.site?.syntax;
-  const candidates = occurring.filter(({ site }) => !syntax || site?.syntax === syntax);
+  const candidates = occurring.filter(
+    ({ site }) => !syntax || (site?.syntax === syntax && hasSameFunction(entry, site)),
+  );
   return compareEntries([entry], candidates).stale.length === 0;
 }
+
+/** A stored entry may not record its function. */
+const hasSameFunction = ({ site }: BaselineEntry, current: CodeSite | undefined): boolean =>
+  site?.functionSyntax === undefined || site.functionSyntax === current?.functionSyntax;
 
 const isPlaceOf = ({ site, content, name }: BaselineEntry, place: Place): boolean =>
   site ? site.syntax === place.site?.syntax : (content ?? name) === place.key;
@@ -118,7 +126,7 @@ export function changedCodeGaps(changed: readonly BaselineEntry[], next: string)
       const label = entry.id === 'unrun-code' ? 'never ran: ' : 'survived:\n';
       return `\n${label}${entryQuotation(entry)}`;
     });
-    const text = `you removed or changed code that no check covers (${place})${lines.join('')}`;
+    const text = `you changed code that no check covers, or its function (${place})${lines.join('')}`;
     return gap('changed-unchecked-code', text, { name, next });
   });
 }

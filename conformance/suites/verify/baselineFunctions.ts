@@ -89,6 +89,11 @@ export function uncalledGaps(functions: readonly CodeBlock[], root: string, next
     const verb = outermost.length === 1 ? 'is' : 'are';
     const text = `${counted(outermost.length, 'function')} of ${name} ${verb} no longer called`;
     const location = { file, line: locations[0]!.line };
-    return gap('no-longer-called', text + lines.join(''), { name, next, location, locations });
+    return gap('changed-unchecked-code', text + lines.join(''), {
+      name,
+      next,
+      location,
+      locations,
+    });
   });
 }

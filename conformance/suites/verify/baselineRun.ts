@@ -13,6 +13,7 @@ import { verifyCommand } from '../../base/limits/tiers.ts';
 import {
   compareEntries,
   entriesOf,
+  gapCountOf,
   keyOfEntry,
   mergeEntries,
   type Baseline,
@@ -88,8 +89,8 @@ export async function summarizeWithBaseline(
     stale: comparison.isWhole ? [] : undefined,
     update: {
       isRefused: false,
-      added: update === 'write' ? added.length : 0,
-      removed: removed.length,
+      added: update === 'write' ? gapCountOf(added) : 0,
+      removed: gapCountOf(removed),
     },
   });
 }

@@ -211,7 +211,11 @@ function skippedModelResult({ name, specDirectory, row }: Model, reason: string)
 
 function skippedModelChecks({ name, row: { reach = [] } }: Model): TaskResult['skipped'] {
   return [
-    { what: `TLC's check of ${name}`, reason: 'no Java: the recorded graph was replayed' },
+    {
+      what: `TLC's check of ${name}`,
+      reason: 'no Java: the recorded graph was replayed',
+      isRecorded: true,
+    },
     ...reach.map((goal) => ({
       what: `the goal ${goal} of ${name}`,
       reason: 'no Java to parse its spec',

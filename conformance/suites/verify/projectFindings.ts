@@ -25,14 +25,7 @@ interface Run {
 }
 
 export function directoryFindings(directory: SpecDirectory, run: Run): Findings {
-  const {
-    specDirectory: subject,
-    bindings,
-    exec,
-    hasUnboundCode,
-    unlistedCfgs,
-    unlistedMutants,
-  } = directory;
+  const { specDirectory: subject, bindings, exec, unlistedCfgs, unlistedMutants } = directory;
   const usersOf = (uses: (model: Model) => boolean): Model[] => run.project.models.filter(uses);
   const code = [
     ...bindings.map((path) => ({
@@ -45,25 +38,18 @@ export function directoryFindings(directory: SpecDirectory, run: Run): Findings 
       : [{ kind: 'adapter', name: exec, users: usersOf((model) => model.exec === exec) }]),
   ];
   const gaps = [
-    ...(hasUnboundCode
-      ? [
-          gap(
-            'code-without-binding',
-            'bisim.config.ts names its `code` but no binding, so no code was run',
-            { subject },
-          ),
-        ]
-      : []),
     ...unlistedCfgs.map((name) =>
-      gap('unlisted-cfg', `${name} is not in models.json, so it was not checked`, {
+      gap('unlisted-file', `${name} is not in models.json, so it was not checked`, {
         subject,
         name,
       }),
     ),
     ...(unlistedMutants
       ? [
-          gap('unlisted-mutants', 'the mutants (planted bugs) in mutants.json were not run', {
+          gap('unlisted-file', 'the mutants (planted bugs) in mutants.json were not run', {
             subject,
+            name: 'mutants.json',
+            next: 'Add "mutants": "mutants.json" beside "models" in models.json.',
           }),
         ]
       : []),
@@ -114,7 +100,11 @@ function unlistedBindingGaps(subject: string, { root, models, directories }: Pro
   return unusedSiblingBindings(configured, names, [...configured, ...imported])
     .map((path) => portablePath(root, path))
     .map((name) =>
-      gap('unlisted-binding', `${name} is not in the config, so it was not run`, { subject, name }),
+      gap('unlisted-file', `${name} is not in the config, so it was not run`, {
+        subject,
+        name,
+        next: 'Add the file to the list `binding` in bisim.config.ts. If it is unused, move it to another folder.',
+      }),
     );
 }
 
@@ -136,7 +126,7 @@ function failingSpecGaps(subject: string, { models, proofs, libraries }: Project
     )
     .map(({ name }) => {
       const text = `${name} is expected to fail, and no model of its spec has to pass`;
-      return gap('only-expected-violations', text, { subject, name });
+      return gap('unnamed-violation', text, { subject, name });
     });
 }
 
@@ -171,7 +161,7 @@ function bindingFindings(
   const isLongOnly = tier !== 'long' && users.every(({ row }) => row.tier === 'long');
   const text = `the ${kind} ${name} was not run: all of its models need --tier long`;
   if (isLongOnly)
-    return { claims: [], gaps: [gap('binding-in-long-tier', text, { subject, name })] };
+    return { claims: [], gaps: [gap('binding-model-not-replayed', text, { subject, name })] };
   const binding = users[0]?.binding;
   if (binding === undefined) return { claims: [], gaps: [] };
   const ownModel = project.models.find(({ cfg }) => cfg === binding.cfg);
@@ -201,8 +191,11 @@ export function skipGaps(
   return [
     ...skipped
       .filter(({ cause }) => cause === undefined)
-      .map(({ what, reason }) =>
-        gap('skipped-check', `skipped: ${reason}`, { subject: what, ...advice }),
+      .map(({ what, reason, isRecorded }) =>
+        gap(isRecorded ? 'recorded-graph' : 'skipped-check', `skipped: ${reason}`, {
+          subject: what,
+          ...advice,
+        }),
       ),
     ...unselected.map((group) =>
       gap('not-selected', `${counted(group.length, 'check')} did not run`, {

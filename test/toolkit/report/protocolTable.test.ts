@@ -178,12 +178,12 @@ it('counts the checks of other tiers, and still lists other skipped checks', () 
 
 it('warns of an unused acceptance only if no omitted tier can need it, or with --verbose', () => {
   const counts = { models: 1, mutants: 0, proofs: 0, combinations: 0, clusters: 0, harnesses: 0 };
-  const whole = { ...sampleReport(), unusedAcceptances: ['unlisted-cfg'] };
+  const whole = { ...sampleReport(), unusedAcceptances: ['unlisted-file'] };
   const long = { tier: 'long' as const, command: 'make long', directories: [], ...counts };
   const partial = { ...whole, omitted: [long] };
-  expect(formatVerifyReport(whole)).toContain('unlisted-cfg');
-  expect(formatVerifyReport(partial)).not.toContain('unlisted-cfg');
-  expect(formatVerifyReport(partial, { verbose: true })).toContain('unlisted-cfg');
+  expect(formatVerifyReport(whole)).toContain('unlisted-file');
+  expect(formatVerifyReport(partial)).not.toContain('unlisted-file');
+  expect(formatVerifyReport(partial, { verbose: true })).toContain('unlisted-file');
   const annotations = [whole, partial].map((run) => annotationsOf(verifyOutcome(run, noDrawings)));
   expect(annotations.map(({ length }) => length)).toEqual([1, 0]);
 });

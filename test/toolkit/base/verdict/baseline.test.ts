@@ -57,3 +57,10 @@ it('carries a gap of all models, whichever of them finishes first', () => {
   const policy = listing(...gapsOfAllModels(shared));
   expect(verdictOf(gapsOfAllModels(shared.toReversed(), new Set(), policy), policy)).toBe('ok');
 });
+
+it('never lists or carries a gap that blocks', () => {
+  const blocking = gap('skipped-check', 'text', { subject: 'M' });
+  const stored = { gaps: [{ id: blocking.id, subject: 'M', count: 1 }], samples: [] };
+  expect(entriesOf([blocking])).toEqual([]);
+  expect(verdictOf([blocking], { strict: false, baseline: stored })).toBe('unknown');
+});

@@ -116,16 +116,16 @@ describe('the accepted gaps of a config', () => {
 });
 
 it.each([
-  ['specs\\lock', 'unlisted-cfg:specs/lock'],
-  ['specs/lock', 'unlisted-cfg:specs\\lock'],
+  ['specs\\lock', 'unlisted-file:specs/lock'],
+  ['specs/lock', 'unlisted-file:specs\\lock'],
 ])('accepts a gap in %s by the key %s', (subject, key) => {
-  const found = gap('unlisted-cfg', 'Old.cfg was not checked', { subject });
+  const found = gap('unlisted-file', 'Old.cfg was not checked', { subject });
   const policy = { accept: { [key]: 'unused' } };
   expect(isAccepted(found, policy)).toBe(true);
   expect(unusedAcceptances([found], policy)).toEqual([]);
 });
 
 it('does not accept a gap about a conjunction by the key of a disjunction', () => {
-  const found = gap('unlisted-cfg', 'it was not checked', { subject: 'a /\\ b' });
-  expect(isAccepted(found, { accept: { 'unlisted-cfg:a \\/ b': 'unused' } })).toBe(false);
+  const found = gap('unlisted-file', 'it was not checked', { subject: 'a /\\ b' });
+  expect(isAccepted(found, { accept: { 'unlisted-file:a \\/ b': 'unused' } })).toBe(false);
 });

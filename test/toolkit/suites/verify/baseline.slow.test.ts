@@ -152,8 +152,18 @@ describe.skipIf(!hasJava)('a baseline', { timeout: 180_000 }, () => {
     edit('src/gate.ts', unrunBranch, '');
     const { exitCode, stdout } = await bisim('verify');
     expect(exitCode).toBe(4);
-    expect(stdout).toContain('changed code that no check covers (src/gate.ts, in enter)');
+    expect(stdout).toContain(
+      'changed code that no check covers, or its function (src/gate.ts, in enter)',
+    );
     expect(stdout).toContain(`never ran: ${unrunBranch.trim()}`);
+    expect((await verify('--prune-baseline')).exitCode).toBe(0);
+    expect((await verify()).exitCode).toBe(0);
+  });
+
+  it('reports an unrun guard that moves below what it guards, until it is pruned', async () => {
+    edit('src/gate.ts', unrunBranch, '');
+    edit('src/gate.ts', '  load(inside);\n', `$&${unrunBranch}`);
+    expect(await verify()).toMatchObject({ exitCode: 4, open: [{ id: 'changed-unchecked-code' }] });
     expect((await verify('--prune-baseline')).exitCode).toBe(0);
     expect((await verify()).exitCode).toBe(0);
   });
@@ -176,7 +186,10 @@ describe.skipIf(!hasJava)('a baseline', { timeout: 180_000 }, () => {
     const { exitCode, open } = await verify();
     expect(exitCode).toBe(4);
     expect(open).toContainEqual(
-      expect.objectContaining({ id: 'no-longer-called', text: expect.stringContaining('load') }),
+      expect.objectContaining({
+        id: 'changed-unchecked-code',
+        text: expect.stringContaining('load'),
+      }),
     );
   });
 

@@ -34,34 +34,30 @@ describe.skipIf(!hasJava)('verify', () => {
     for (const flags of [[], ['--only', 'specs']])
       expect(await verify({ specDirectories: [room] }, [checkedOnly], {}, flags)).toMatchObject({
         exitCode: 4,
-        ids: ['nothing-checked', 'unlisted-mutants'],
+        ids: ['nothing-checked', 'unlisted-file'],
       });
   });
 
-  it(
-    'lists code that nothing binds, and fails for that only in a strict project',
-    { tags: 'full' },
-    async () => {
-      const specDirectories = [{ specs: 'specs', code: ['src'] }];
-      const ids = ['code-without-binding', 'unlisted-mutants'];
-      expect(await verify({ specDirectories }, [checkedOnly])).toMatchObject({ exitCode: 0, ids });
-      const gaps = { strict: true };
-      expect(await verify({ specDirectories, gaps }, [checkedOnly])).toMatchObject({
-        exitCode: 4,
-        ids,
-      });
-    },
-  );
+  it('refuses code that nothing binds', async () => {
+    const specDirectories = [{ specs: 'specs', code: ['src'] }];
+    expect(await verify({ specDirectories }, [checkedOnly])).toMatchObject({
+      exitCode: 2,
+      report: { problems: [expect.stringContaining('nothing that runs it')] },
+    });
+  });
 
   it(
     'passes with accepted gaps, and reports those that did not occur',
     { tags: 'full' },
     async () => {
-      const accept = { 'unlisted-mutants': 'they are slow', 'unlisted-cfg:Old.cfg': 'it is old' };
+      const accept = {
+        'unlisted-file:mutants.json': 'they are slow',
+        'unlisted-file:Old.cfg': 'it is old',
+      };
       const config = { specDirectories: [{ specs: 'specs' }], gaps: { strict: true, accept } };
       expect(await verify(config, [checkedOnly])).toMatchObject({
         exitCode: 0,
-        report: { unusedAcceptances: ['unlisted-cfg:Old.cfg'] },
+        report: { unusedAcceptances: ['unlisted-file:Old.cfg'] },
       });
     },
   );
@@ -72,7 +68,7 @@ describe.skipIf(!hasJava)('verify', () => {
     const files = { 'specs/Large.cfg': cfg, 'specs/Other.cfg': cfg };
     expect(await verify({ specDirectories: [room] }, [checkedOnly, long], files)).toMatchObject({
       exitCode: 0,
-      ids: ['binding-in-long-tier', 'unlisted-cfg', 'unlisted-mutants'],
+      ids: ['binding-model-not-replayed', 'unlisted-file', 'unlisted-file'],
     });
   });
 
@@ -101,6 +97,6 @@ describe.skipIf(!hasJava)('verify', () => {
       'test/bad.ts': "defineBinding({ spec: 'specs/Bad.tla' });",
     };
     const { ids } = await verify({ specDirectories: [room] }, [toyModel, failing], files);
-    expect(ids).toEqual(expect.arrayContaining(['unlisted-binding', 'only-expected-violations']));
+    expect(ids).toEqual(expect.arrayContaining(['unlisted-file', 'unnamed-violation']));
   });
 });
