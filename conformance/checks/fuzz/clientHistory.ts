@@ -38,7 +38,7 @@ export function checkClientHistory(
   run: ClusterRun,
   servedWrite: ClientOperation | undefined,
 ): ClusterRun['historyCheck'] {
-  const { history } = run;
+  const history = [...run.history, ...run.repeatedReads];
   const finalReads = finalReadsOf(run, servedWrite);
   const reads = [...history, ...finalReads].filter(
     ({ op, status }) => op === 'read' && status === 'ok',

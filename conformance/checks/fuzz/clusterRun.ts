@@ -56,6 +56,8 @@ export class ClusterRun {
   readonly views = new Map<string, View>();
   /** The client operations. The index of each is its ID. */
   readonly history: ClientOperation[] = [];
+  /** The later answers to reads that differed from the first. A client may get either. */
+  readonly repeatedReads: Operation[] = [];
   /** The node that accepted each client operation. */
   readonly servers: string[] = [];
   /** Only for a detailed run. */
@@ -100,7 +102,7 @@ export class ClusterRun {
   historyCheck: (CallCounts & { readonly isDecided: boolean }) | undefined;
   /** The number of states and steps that the rules have judged. */
   observations = 0;
-  /** The number of answers that contradicted an earlier answer to the same call. */
+  /** The number of answers that contradicted an earlier answer to the same write. */
   conflictingAnswers = 0;
   /** A hash of all views and messages so far: one for the start, and one for each event. */
   readonly fingerprints: number[] = [];
@@ -420,22 +422,20 @@ export class ClusterRun {
     );
   }
 
-  /** Only the first answer to a call counts. Returns the values of the acknowledged writes. */
+  /** Returns the values of the acknowledged writes. */
   private recordAnswers({ answers }: Reply): number[] {
     const acknowledged: number[] = [];
     for (const { id, ok, result = null } of answers ?? []) {
       const operation = this.history[id]!;
+      const status = ok ? 'ok' : 'fail';
+      const end = 2 * this.decisions.length + 1;
       if (operation.status !== 'info') {
-        const isSameResult =
-          operation.op === 'write' || isDeepStrictEqual(operation.result, result);
-        if (ok !== (operation.status === 'ok') || (ok && !isSameResult))
-          this.conflictingAnswers += 1;
+        if (operation.op === 'write' && status !== operation.status) this.conflictingAnswers += 1;
+        if (operation.op === 'read' && ok && !isDeepStrictEqual(operation.result, result))
+          this.repeatedReads.push({ ...operation, status, result, return: end });
         continue;
       }
-      Object.assign(operation, {
-        status: ok ? 'ok' : 'fail',
-        return: 2 * this.decisions.length + 1,
-      });
+      Object.assign(operation, { status, return: end });
       if (ok && operation.op === 'read') operation.result = result;
       else if (ok) acknowledged.push(operation.value as number);
     }

@@ -9,6 +9,8 @@ import { gap, type Gap } from '../../base/verdict/findings.ts';
 const auditedWritesMax = 500;
 const auditedStopsMax = 60;
 const referenceDepthMax = 3;
+const copyAdvice =
+  'Copy plain data to and from the disk: disk.set(key, structuredClone(state)), structuredClone(disk.get(key)).';
 
 const contentOf = (value: unknown): string =>
   inspect(value, { depth: 6, maxArrayLength: null, maxStringLength: null, customInspect: false });
@@ -91,22 +93,23 @@ export class DiskAudit {
 
   gaps(): Gap[] {
     const nodeGaps = [...this.keysWithNode].map((name) =>
-      gap('state-survives-crash', `the disk holds the running node under the key ${name}`, {
+      gap('shared-state', `the disk holds the running node under the key ${name}`, {
         name,
+        next: copyAdvice,
       }),
     );
     const unsavedGaps = [...this.keysChangedInPlace].flatMap(([name, store]) => {
       if (this.rewrittenKeys.has(name)) {
         const text = `nodes save ${name} with disk.set, but a change without it also reached the disk`;
-        return gap('state-survives-crash', text, { name });
+        return gap('shared-state', text, { name, next: copyAdvice });
       }
       if (store === undefined) return [];
       const text = `the disk holds ${store} under the key ${name}, so whatever that buffers or caches survived each crash`;
       const next =
         'Create the store in `start`, over plain data on the disk, unless it keeps nothing volatile.';
-      return gap('state-survives-crash', text, { name, next, isNote: true });
+      return gap('suspect-input', text, { name, next });
     });
-    const stopGap = gap('state-survives-crash', '`stop` writes to the disk of a crashed node', {
+    const stopGap = gap('shared-state', '`stop` writes to the disk of a crashed node', {
       name: 'stop',
       next: 'Write to the disk in the handlers, because a real crash runs no code.',
     });

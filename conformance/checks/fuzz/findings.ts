@@ -65,6 +65,8 @@ const longerSearchFactor = 5;
 const shortDepth = 50;
 /** A node is silent by more than chance if its peers would have answered so many of its reads. */
 const expectedAnswersMin = 20;
+const waiverAdvice =
+  'Correct the cluster, or avoid the known failure in the adapter, and remove the waiver.';
 
 const claimKindByFailure: Readonly<Record<FuzzFailure['kind'], ClaimKind>> = {
   rule: 'rule',
@@ -194,12 +196,17 @@ class Accounting {
     for (const name of rules.names)
       this.claim('rule', name, rules.initialOnly.includes(name) ? runs : observations);
     for (const name of rules.initialOnly)
-      gaps.push(gap('initial-states-only', `${name} was checked only at the start`, { name }));
+      gaps.push(
+        gap('initial-states-only', `${name} was checked only at the start`, {
+          name,
+          next: "List it under INVARIANTS in the rules' cfg.",
+        }),
+      );
     const unread = fields.filter((field) => !rules.fields.includes(field));
     const isGoal = (name: string): boolean => rules.skippedGoals.includes(name);
     const isOptional = (name: string): boolean =>
       internalRules.includes(name) && !internalFields.some((field) => fields.includes(field));
-    for (const { name, fields: missing } of rules.skipped) {
+    for (const { name, fields: missing, isShipped } of rules.skipped) {
       const reason = `the view lacks ${missing.join(', ')}`;
       const text = `${name} was skipped, because ${reason}`;
       this.notChecked.push({ name, reason });
@@ -212,26 +219,30 @@ class Accounting {
         alike.flatMap((each) => each.fields),
         unread,
       );
-      if (isGoal(name)) {
-        gaps.push(gap('skipped-goal', text, { name, next }));
-        continue;
-      }
+      const id = isShipped ? 'unchecked-rule' : 'unchecked-property';
       const accepted = isOptional(name) && { accepted: 'optional, for views with next and match' };
-      this.claim('rule', name, 0);
-      gaps.push(gap('unchecked-rule', text, { name, next, ...accepted }));
+      if (!isGoal(name)) this.claim('rule', name, 0);
+      gaps.push(gap(id, text, { name, next, ...accepted }));
     }
     for (const name of rules.unused)
-      gaps.push(gap('unlisted-rule', `${rules.name} defines ${name}, but never uses it`, { name }));
+      gaps.push(
+        gap('ineffective-formula', `${rules.name} defines ${name}, but never uses it`, {
+          name,
+          next: "List it under INVARIANTS or PROPERTIES in the rules' cfg. If it is a state to reach, start its name with Goal.",
+        }),
+      );
     if (this.result.failure === undefined) gaps.push(...(rules.mistakes?.(this.isComplete) ?? []));
     // The other judges cannot replace a spec that the user has asked for.
     if (rules.names.length > 0) return;
     const missing = [...new Set(rules.skipped.flatMap((each) => each.fields))].sort().join(', ');
     const text = `no rule of ${rules.name} applies, because the view lacks ${missing}`;
-    gaps.push(gap('no-rule-applies', text));
+    const next =
+      'Return those fields from `view`. If the nodes have none of them, set `rules` to a spec of your own.';
+    gaps.push(gap('nothing-checked', text, { next }));
   }
 
   private addGoals(): void {
-    const { rules, gaps } = this;
+    const { gaps } = this;
     const { goals, failure, isStopped } = this.result;
     const advice = this.longerSearch(
       (setting) =>
@@ -242,8 +253,6 @@ class Accounting {
       if (!reached && failure === undefined && !isStopped)
         gaps.push(gap('unreached-goal', `no run reached ${name}`, { name, ...advice }));
     }
-    if (this.isComplete && rules !== undefined && goals.length + rules.skippedGoals.length === 0)
-      gaps.push(gap('no-goals', `${rules.name} has no goal`));
   }
 
   private addHistories(): void {
@@ -258,15 +267,20 @@ class Accounting {
     if (undecidedHistories > 0) {
       notChecked.push({ name, reason: `${undecidedHistories} histories were too hard` });
       const text = "the clients' history of a run was too hard to check";
-      gaps.push(gap('undecided-cluster-history', text, { name, count: undecidedHistories }));
+      const next =
+        'Answer each read with the list of all applied values, as in reply.ok([1, 2]), or lower `depth`.';
+      gaps.push(gap('undecided-step', text, { name, next, count: undecidedHistories }));
     } else if (this.isComplete && (write || read) && checkedCalls.write === 0) {
       const reason = histories === 0 ? unread : 'no read followed an acknowledged write';
+      const next =
+        'Give the cluster a `write` handler, and return the list of applied values as `applied` from `view`.';
       if (!this.isWaived(name))
-        gaps.push(gap('no-history-check', `no write was read back: ${reason}`, { name }));
+        gaps.push(gap('no-rules', `no write was read back: ${reason}`, { name, next }));
     }
     if (conflictingAnswers === 0) return;
-    const text = 'a node answered a client call again, with another result';
-    gaps.push(gap('conflicting-answers', text, { count: conflictingAnswers }));
+    const text = 'a write was both acknowledged and refused, and only its first answer was checked';
+    const next = 'Call reply.fail only for a write that never takes effect.';
+    gaps.push(gap('excused-result', text, { name: 'write', next, count: conflictingAnswers }));
   }
 
   private addOperations(): void {
@@ -282,13 +296,17 @@ class Accounting {
       const answered = formatInteger(answeredCalls[name]);
       if (answeredCalls[name] === 0) {
         const text = `the nodes accepted ${formatInteger(eventCounts[name]!)} ${name}s, and none succeeded`;
-        this.gaps.push(gap('unanswered-operation', text, { name }));
+        const next =
+          'Call reply.ok when that operation succeeds. If it does so only rarely, raise `steps`. If the nodes do not offer it, remove its handler.';
+        this.gaps.push(gap('nothing-checked', text, { name, next }));
       } else if (waiver !== undefined && checkedCalls[name] > 0) {
         const text = `only the waived check of linearizability looks at a ${name}`;
         this.gaps.push(gap('unchecked-operation', text, { name, accepted: waiver.reason }));
       } else if (name === 'write') {
         const text = `nothing checked any of the ${answered} acknowledged writes`;
-        this.gaps.push(gap('unchecked-writes', text, { name }));
+        const next =
+          'Return `applied` from `view`: the list of the values that the node has applied, in order.';
+        this.gaps.push(gap('nothing-checked', text, { name, next }));
       } else {
         const text = `none of the histories with the ${answered} answered reads was decided`;
         const advice = settingAdvice(
@@ -328,12 +346,14 @@ class Accounting {
       notChecked.push({ name: 'convergence', reason });
       const accepted = description.converge && { accepted: 'requested with an empty `converge`' };
       const text = `the nodes' final states were not compared: ${reason}`;
+      const next =
+        "Set the cluster's `converge` to the list of the fields of `view` that must become equal on all nodes.";
       if (description.write && description.nodes.length > 1 && this.result.failure === undefined)
-        gaps.push(gap('no-convergence-check', text, { ...accepted }));
+        gaps.push(gap('no-rules', text, { name: 'convergence', next, ...accepted }));
     } else if (unequalField !== undefined && this.result.failure === undefined) {
       const text = `runs ended with ${unequalField} unequal, because \`converge\` omits it`;
       const next = `Add ${unequalField} to \`converge\`, which replaces the default.`;
-      gaps.push(gap('no-convergence-check', text, { name: unequalField, next }));
+      gaps.push(gap('no-rules', text, { name: unequalField, next }));
     }
     if (!description.write)
       notChecked.push({ name: 'service after healing', reason: 'the cluster has no client' });
@@ -353,7 +373,7 @@ class Accounting {
     if (this.isComplete && (tolerates ?? 0) > minority) {
       const text = `\`tolerates\` is ${tolerates}, but no run left more than ${minority} of ${nodes.length} nodes down`;
       const next = `Set \`tolerates\` to ${minority}, because an outage always leaves a majority.`;
-      gaps.push(gap('no-outage', text, { name: 'tolerates', next }));
+      gaps.push(gap('event-never-happened', text, { name: 'tolerates', next }));
     }
     if (this.result.failure === undefined)
       for (const [promise, summary] of totals.unkeptPromises)
@@ -368,7 +388,10 @@ class Accounting {
     if (this.isWaived('progress')) this.notChecked.push({ name, reason: 'progress is waived' });
     else if (promisesToSurvive(description, firstView))
       gaps.push(
-        gap('no-outage', 'no run showed that the others serve while a node is down', advice),
+        gap('event-never-happened', 'no run showed that the others serve while a node is down', {
+          name: 'outage',
+          ...advice,
+        }),
       );
     else if (write && !hasFailover(description, firstView))
       this.notChecked.push({ name, reason: 'the cluster has no timeouts, terms or `tolerates`' });
@@ -382,15 +405,17 @@ class Accounting {
     if (!this.isComplete || 2 * excused <= runs || this.isWaived('progress')) return;
     const text = `${formatInteger(excused)} of ${formatInteger(runs)} runs stalled during a change of membership`;
     const next = 'Check that each view shows the configuration that its node uses.';
-    this.gaps.push(gap('mostly-waived', text, { name: 'progress', next }));
+    this.gaps.push(gap('nothing-checked', text, { name: 'progress', next }));
   }
 
   /** The views decide who must converge, so one that leaves out a node exempts it. */
   private addUnjudgedMembers(): void {
     const { nodes, changes } = this.description;
     const { members } = this.totals;
+    const next =
+      'Return every member in `voters` or `learners` from `view`. If a node never joins, remove it from `nodes`.';
     const add = (name: string, text: string): void =>
-      void this.gaps.push(gap('unjudged-members', text, { name }));
+      void this.gaps.push(gap('incomplete-view', text, { name, next }));
     for (const node of members.size > 0 ? nodes : [])
       if (!members.has(node))
         add(node, `node ${node} ended no run as a member, so it never had to converge`);
@@ -407,7 +432,9 @@ class Accounting {
           ? `failed in ${formatInteger(runs)} ${runs === 1 ? 'run' : 'runs'}`
           : `never applied${mayBeFixed ? '; remove the waiver if the bug is fixed' : ''}`;
       const accepted = `${reason} (${use})`;
-      this.gaps.push(gap('waived-check', `${name} is waived`, { name, accepted }));
+      this.gaps.push(
+        gap('waived-failure', `${name} is waived`, { name, accepted, next: waiverAdvice }),
+      );
       if (runs === 0 || !['progress', 'crash', 'hang'].includes(name)) continue;
       // Only a list on which the nodes have converged counts as a read.
       const omitted = `the final state of ${runs} of ${allRuns} runs`;
@@ -417,12 +444,14 @@ class Accounting {
           reason: `${omitted}, because ${name} is waived`,
         });
       const text = `${omitted} was not checked`;
-      this.gaps.push(gap('run-cut-short', text, { name, accepted: `${name} is waived` }));
+      this.gaps.push(
+        gap('waived-failure', text, { name, accepted: `${name} is waived`, next: waiverAdvice }),
+      );
       if (!this.isComplete || 2 * runs <= allRuns) continue;
       const share = `${formatInteger(runs)} of ${formatInteger(allRuns)} runs`;
       // A waiver of progress ends a run only after the rules have judged all of its faults.
-      const id = name !== 'progress' && runs === allRuns ? 'mostly-waived' : 'often-waived';
-      this.gaps.push(gap(id, `the waiver of ${name} ended ${share}`, { name }));
+      const id = name !== 'progress' && runs === allRuns ? 'nothing-checked' : 'behind-failure';
+      this.gaps.push(gap(id, `the waiver of ${name} ended ${share}`, { name, next: waiverAdvice }));
     }
   }
 
@@ -446,7 +475,9 @@ class Accounting {
       const isExempt = mayBeConstant.has(name) && !(name === 'configIndex' && needsIndex);
       if (!constantFields.has(name) || isExempt) continue;
       const text = `the field ${name} was ${JSON.stringify(firstView[name] ?? null)} in every view`;
-      this.gaps.push(gap('constant-field', text, { name }));
+      const next =
+        "Make `view` read the field from the node's current state. If it does, add the handler that changes it.";
+      this.gaps.push(gap('incomplete-view', text, { name, next }));
     }
   }
 

@@ -158,7 +158,7 @@ function searchGapsOf(search: FuzzSearch, shard: string | null, isUnfinished: bo
         'an event of a saved schedule was no longer possible, and was skipped',
         { count },
       ),
-    shard !== null && gap('other-shards', `only shard ${shard} was run`, { accepted }),
+    shard !== null && gap('not-selected', `only shard ${shard} was run`, { accepted }),
   ].filter((each) => each !== false);
 }
 

@@ -11,6 +11,9 @@ import type { View } from './rules.ts';
 const hasLearnerRole = ({ role }: View): boolean =>
   typeof role === 'string' && /^(learner|non[-_ ]?voter|observer)$/i.test(role);
 
+const learnersAdvice =
+  'Return `learners` from `view`: the names of the nodes that do not vote, or [] if all do.';
+
 /** Returns nodes whose views list as `learners` those that start as such, or else the given nodes. */
 export function withLearnersByRole(nodes: Nodes, firstViews: ReadonlyMap<string, View>): Nodes {
   const views = [...firstViews.values()];
@@ -36,7 +39,10 @@ export function withLearnersByRole(nodes: Nodes, firstViews: ReadonlyMap<string,
       const reply = await nodes.request(request);
       return request.op === 'reset' ? reply : completed(request.node, reply);
     },
-    gaps: () => [...(nodes.gaps?.() ?? []), gap('inferred-learners', text)],
+    gaps: () => [
+      ...(nodes.gaps?.() ?? []),
+      gap('incomplete-view', text, { name: 'learners', next: learnersAdvice }),
+    ],
     close: () => nodes.close(),
   };
 }

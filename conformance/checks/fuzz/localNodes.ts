@@ -108,7 +108,12 @@ export class LocalNodes implements Nodes {
     if (this.hasLeftTimers && !this.hasTimePassed)
       gaps.push(gap('unfired-timers', 'the timers that the nodes set never fired'));
     if (this.hasUsedDisk && !this.description.restarts)
-      gaps.push(gap('no-restarts', 'the nodes write to their disks, but never restart'));
+      gaps.push(
+        gap('event-never-happened', 'the nodes write to their disks, but never restart', {
+          name: 'restart',
+          next: 'Set `restarts: true` in the cluster.',
+        }),
+      );
     return this.cluster.restarts === true ? [...gaps, ...this.diskAudit.gaps()] : gaps;
   }
 

@@ -53,10 +53,17 @@ export class Probes {
     for (const [name, runs] of this.runsByIdleKind) {
       if (runs.length === 0 || (await this.mayHaveEffect(name, runs, shouldStop))) continue;
       const text = `the event "${name}" never affected a view, a message or an answer`;
-      gaps.push(gap('event-without-effect', text, { name }));
+      const next =
+        "Make its handler call the node's code. If it does, return what it changes from `view`.";
+      gaps.push(gap('event-never-happened', text, { name, next }));
     }
     if (await this.isOrderedByValue(shouldStop))
-      gaps.push(gap('sorted-values', 'the order in `applied` or in a read depends on the values'));
+      gaps.push(
+        gap('incomplete-view', 'the order in `applied` or in a read depends on the values', {
+          name: 'order',
+          next: 'Report the values in the order in which the node applied them, without sorting.',
+        }),
+      );
     return gaps;
   }
 

@@ -44,6 +44,14 @@ export interface RuleCause {
   readonly witnesses: readonly { readonly name: string; readonly value: Value | undefined }[];
 }
 
+/** A rule or a goal that is not evaluated, because the view lacks these fields. */
+interface SkippedFormula {
+  readonly name: string;
+  readonly fields: readonly string[];
+  /** Whether it comes with a shipped spec, and so was not asked for by its name. */
+  readonly isShipped: boolean;
+}
+
 export interface Rules {
   /** The name of a shipped spec, or the file name of the user's. */
   readonly name: string;
@@ -51,8 +59,7 @@ export interface Rules {
   readonly isConsensus?: boolean;
   /** The names of the rules that are checked. */
   readonly names: readonly string[];
-  /** The rules and goals that are not evaluated, because the view lacks these fields. */
-  readonly skipped: readonly { readonly name: string; readonly fields: readonly string[] }[];
+  readonly skipped: readonly SkippedFormula[];
   /** The rules that do not apply to the cluster so far, such as those on witnesses. They are no gap. */
   readonly inapplicable?: readonly string[];
   /** The state predicates that the cfg lists under PROPERTIES, which apply only to the first state. */

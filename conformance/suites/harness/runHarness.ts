@@ -10,6 +10,7 @@
  * Invariant: the runs are counted in the order of their seeds, whenever they ended, so the result
  * does not depend on the number of threads.
  */
+import { UsageError } from '../../base/errors/usageError.ts';
 import { codeClosure } from '../../base/userCode/codeClosure.ts';
 import { assumedBuildGaps } from '../../project/config/assumedBuild.ts';
 import { parallelMax } from '../../base/limits/limits.ts';
@@ -71,9 +72,10 @@ export async function runHarness(
     if (slots.length === 0 && allSlots.length > 0) return undefined;
     const { tours } = description[request.tier === 'long' ? 'long' : 'fast'];
     if (tours > 0 && request.models.length === 0)
-      tally.addGap(
+      throw new UsageError(
         'no-tours',
-        `no model of ${request.harness.specDirectory} is replayed, so no path through a model was run`,
+        `the harness has a budget of tours, but no model of ${request.harness.specDirectory} is replayed`,
+        'Set "replay": true for a model in models.json. If random runs suffice, set `tours: 0` in each budget of the harness.',
       );
     for (const { id, text, ...details } of assumedBuildGaps(codeClosure(request.harness.path)))
       tally.addGap(id, text, details);
@@ -142,7 +144,9 @@ class Runner {
     const others = behaviourSources(slots, tours).map((source) => this.#planBatch(source));
     for (const batch of [() => Promise.resolve(seeds), ...others]) {
       const { runs, missing } = await batch();
-      for (const reason of missing) tally.addGap('missing-behaviour', reason);
+      const next =
+        'Run bisim verify without --only, and correct the model or the mutant that it reports.';
+      for (const reason of missing) tally.addGap('unfinished', reason, { next });
       // A counted run is removed, so that its history does not stay in memory.
       for (let run = runs.shift(); run !== undefined; run = runs.shift()) {
         await tally.addRun(run.planned, await run.outcome());

@@ -56,46 +56,27 @@ export function limitGaps(rows: readonly MutantRow[]): Gap[] {
   });
 }
 
-export interface Selection {
-  /** The flags that left mutants out. */
-  readonly flags: readonly string[];
-  /** The parts that were asked for, but have no mutant: `spec`, `code`, or filters of `--only`. */
-  readonly emptyParts: readonly string[];
-}
-
-/** Nearly every run has the accepted kinds, and they show no weakness of the checks. */
-const survivorGaps: readonly (readonly [MutantRow['verdict'], GapId, string, Partial<Gap>])[] = [
+const unjudgedGaps: readonly (readonly [MutantRow['verdict'], GapId, string, string])[] = [
   [
     'unknown',
     'unfinished',
     'a mutant could not be judged',
-    { next: 'Read the reason that is given with each, and raise --timeout or --memory.' },
-  ],
-  ['outside', 'unreached-mutant', 'a mutant lies in a part that the model never runs', {}],
-  [
-    'equivalent',
-    'equivalent-mutant',
-    'a mutant behaves like the original',
-    { accepted: 'no check can detect a mutant that changes nothing in this model' },
+    'Read the reason that is given with each, and raise --timeout or --memory.',
   ],
   [
-    'invalid',
-    'invalid-mutant',
-    'a mutant cannot be parsed or evaluated',
-    { accepted: 'a mutant that cannot be parsed or evaluated tests no check' },
+    'outside',
+    'unrun-code',
+    'a mutant lies in a part that the model never runs',
+    'Extend the spec or its constants until an action reaches those lines. If one need not run, write the comment "bisim-accept-mutant: REASON" above it.',
   ],
 ];
 
-const adviceByEmptyPart: ReadonlyMap<string, string> = new Map([
-  ['spec', 'Use --code, to mutate only the code.'],
-  ['code', 'Move the code into a file of the project that the binding imports.'],
-]);
-
+/** `flags` are those that left mutants out. */
 export function mutationFindings(
   subject: string,
   { name: model, root }: { readonly name: string; readonly root: string },
   allRows: readonly MutantRow[],
-  { flags, emptyParts }: Selection,
+  flags: readonly string[],
 ): Findings {
   const rows = allRows.filter(({ accepted }) => accepted === undefined);
   const claims = rows
@@ -109,23 +90,15 @@ export function mutationFindings(
       bounds: `the model ${model}`,
       ...(verdict === 'hole' && { violation: reason }),
     }));
-  const gaps = survivorGaps.flatMap(([verdict, id, text, details]) => {
+  const gaps = unjudgedGaps.flatMap(([verdict, id, text, next]) => {
     const count = rows.filter((row) => row.verdict === verdict).length;
-    return count === 0 ? [] : gap(id, text, { ...details, count });
+    return count === 0 ? [] : gap(id, text, { next, count });
   });
   for (const row of allRows) if (row.accepted !== undefined) gaps.push(survivorGap(row, root));
   gaps.push(...limitGaps(rows));
-  for (const name of emptyParts) {
-    const next = adviceByEmptyPart.get(name);
-    gaps.push(
-      gap('nothing-to-mutate', `there is no mutant for ${name}`, { name, ...(next && { next }) }),
-    );
-  }
   if (flags.length > 0) {
     const accepted = `requested with ${flags.join(', ')}`;
-    gaps.push(
-      gap('unselected-mutants', 'only some of the possible mutants were tried', { accepted }),
-    );
+    gaps.push(gap('not-selected', 'only some of the possible mutants were tried', { accepted }));
   }
   return withSubject({ claims, gaps }, subject);
 }

@@ -34,7 +34,7 @@ export async function runClusterTask(
   const report = await fuzzSource(source, settings, unjudged);
   const { claims = [], gaps = [], strict: _, code, ...fields } = report;
   // The other shards are tasks of the same run.
-  const ownGaps = gaps.filter(({ id }) => id !== 'other-shards');
+  const ownGaps = gaps.filter(({ id }) => id !== 'not-selected');
   const problems = clusterProblems(report, name, file && resolve(context.root, file)).map(
     (each) => ({ ...each, repeat: each.repeat ?? verifyOnlyCommand(name) }),
   );

@@ -162,7 +162,8 @@ export function compileRules(
   const skipped = [...new Set(formulas.map(({ name }) => name))].flatMap((name) => {
     const { fields } = allReadsOf(formulas.filter((each) => each.name === name));
     const missing = [...fields].filter((field) => !views.has(field)).sort();
-    return missing.length === 0 ? [] : [{ name, fields: missing }];
+    const isShipped = shippedModules.includes(syntax.named(name)!.span.module);
+    return missing.length === 0 ? [] : [{ name, fields: missing, isShipped }];
   });
   const required = skipped.find(({ name }) => reach.includes(name));
   if (required !== undefined)

@@ -84,8 +84,12 @@ export class MembershipJudge implements Rules {
     return [
       ...gaps,
       gap(
-        'no-candidate',
+        'unchecked-rule',
         'no view showed a candidate, so the rule VotesForLaterLog checked no vote',
+        {
+          name: 'VotesForLaterLog',
+          next: "Return role: 'candidate' from `view` while a node asks for votes.",
+        },
       ),
     ];
   }

@@ -49,7 +49,7 @@ describe.skipIf(!hasJava)('an election without terms or leases', { timeout: 60_0
     const cluster = { ...election, timers, converge: ['members'] };
     const report = await fuzzCluster({ cluster }, { ...options, rules: 'leases' });
     expect(report.verdict).toBe('unknown');
-    expect(report.gaps![0]).toMatchObject({ id: 'no-rule-applies', isFatal: true });
+    expect(report.gaps![0]).toMatchObject({ id: 'nothing-checked', isFatal: true });
     expect(report.reason).toMatch(/the view lacks leaseUntil, term$/);
   });
 

@@ -44,13 +44,13 @@ function withSharedCounter(): ToyCluster {
 }
 
 it.each<[string, string, ToyCluster]>([
-  ['reads are never answered', 'unanswered-operation:read', withFields({ read: () => true })],
-  ['reads always fail', 'unanswered-operation:read', withFields({ read: (_, to) => to.fail() })],
-  ['reads never apply', 'unanswered-operation:read', withFields({ read: () => false })],
-  ['the view is misnamed', 'unchecked-writes:write', { ...withoutReads, view: misnamedView }],
+  ['reads are never answered', 'nothing-checked:read', withFields({ read: () => true })],
+  ['reads always fail', 'nothing-checked:read', withFields({ read: (_, to) => to.fail() })],
+  ['reads never apply', 'nothing-checked:read', withFields({ read: () => false })],
+  ['the view is misnamed', 'nothing-checked:write', { ...withoutReads, view: misnamedView }],
   [
     'the view is constant',
-    'unchecked-writes:write',
+    'nothing-checked:write',
     { ...withoutReads, view: () => ({ commit: 0 }) },
   ],
 ])('is inconclusive if %s', async (_, key, cluster) => {
@@ -60,16 +60,16 @@ it.each<[string, string, ToyCluster]>([
 
 it.each<[string, ToyCluster]>([
   ['no-rules', withFields({ view: ({ applied }) => ({ applied, size: applied.length }) })],
-  ['no-restarts', without('restarts')],
-  ['no-restarts', withFields({ restarts: false })],
+  ['event-never-happened:restart', without('restarts')],
+  ['event-never-happened:restart', withFields({ restarts: false })],
   [
-    'no-convergence-check:applied',
+    'no-rules:applied',
     withFields({ view: ({ applied }) => ({ applied, leader: 'a' }), converge: ['leader'] }),
   ],
-  ['event-without-effect:fault compact', withFields({ faults: { compact: () => () => true } })],
-  ['event-without-effect:time', withFields({ tickMs: 100 })],
+  ['event-never-happened:fault compact', withFields({ faults: { compact: () => () => true } })],
+  ['event-never-happened:time', withFields({ tickMs: 100 })],
   [
-    'sorted-values',
+    'incomplete-view:order',
     withFields({ view: ({ applied }) => ({ applied: applied.toSorted((a, b) => a - b) }) }),
   ],
   [
@@ -86,7 +86,7 @@ it.each<[string, ToyCluster]>([
   ],
   ['shared-state:view', withSharedCounter()],
   [
-    'state-survives-crash:store',
+    'suspect-input:store',
     withFields({
       faults: {
         buffer({ context: { disk } }) {
@@ -96,13 +96,13 @@ it.each<[string, ToyCluster]>([
       },
     }),
   ],
-  ['no-convergence-check', withFields({ view: misnamedView })],
-  ['no-history-check:linearizability', without('write')],
+  ['no-rules:convergence', withFields({ view: misnamedView })],
+  ['no-rules:linearizability', without('write')],
   [
-    'no-history-check:linearizability',
+    'no-rules:linearizability',
     { ...withoutReads, view: ({ applied }) => ({ applied: applied.join() }) },
   ],
-  ['constant-field:commit', withFields({ view: () => ({ commit: 0 }) })],
+  ['incomplete-view:commit', withFields({ view: () => ({ commit: 0 }) })],
   ['event-never-happened:fault compact', withFields({ faults: { compact: () => false } })],
   ['event-never-happened:reconnect', withFields({ reconnect: () => undefined })],
   ['unfired-timers', withFields({ faults: { wait: () => setTimeout(() => undefined, 500) } })],
@@ -114,15 +114,15 @@ it.each<[string, ToyCluster]>([
     }),
   ],
   [
-    'state-survives-crash:stop',
+    'shared-state:stop',
     withFields({ stop: ({ context, applied }) => context.disk.set('copy', applied) }),
   ],
   [
-    'state-survives-crash:node',
+    'shared-state:node',
     withFields({ faults: { save: (node) => node.context.disk.set('node', node) } }),
   ],
   [
-    'state-survives-crash:notes',
+    'shared-state:notes',
     withFields({
       faults: {
         note({ context: { disk } }) {
@@ -134,16 +134,25 @@ it.each<[string, ToyCluster]>([
     }),
   ],
   [
-    'conflicting-answers',
+    'excused-result:write',
     withFields({
-      read: ({ context, applied }, reply) =>
-        context.name === 'a' && [applied, []].forEach((list) => reply.ok(list)),
+      write: (node, value, reply) =>
+        primaryBackup().write!(node, value, { ...reply, ok: () => [reply.ok(), reply.fail()] }),
     }),
   ],
-])('passes with the gap %s', async (key, cluster) => {
+])('reports the gap %s', async (key, cluster) => {
   const report = await run(cluster);
-  expect(report.verdict).toBe('ok');
+  const blocks = /^(shared-state|excused-result)/.test(key);
+  expect(report.verdict).toBe(blocks ? 'unknown' : 'ok');
   expect(keysOf(report)).toContain(key);
+});
+
+it('checks each answer to a read, since a client may get any of them', async () => {
+  const cluster = withFields({
+    read: ({ context, applied }, reply) =>
+      context.name === 'a' && [applied, []].forEach((list) => reply.ok(list)),
+  });
+  expect((await run(cluster)).failure).toMatchObject({ kind: 'history' });
 });
 
 it('counts an effect that shows only after a restart', async () => {
@@ -196,7 +205,7 @@ it('checks the history of a run that a waived crash ends', async () => {
   });
   const report = await run(cluster, { waivers: { crash: 'known' } });
   expect(report.failure).toMatchObject({ name: 'linearizability', events: 3 });
-  expect(keysOf(report)).toEqual(['waived-check:crash', 'run-cut-short:crash']);
+  expect(keysOf(report)).toEqual(['waived-failure:crash', 'waived-failure:crash']);
 });
 
 it('counts the events of a saved schedule that no longer apply', async () => {
@@ -232,15 +241,21 @@ GoalBusy == node["a"].mode = "Busy"
   });
   afterAll(() => toy.remove());
 
-  it('have gaps for a misplaced and an unlisted rule, missing goals and a constant field', async () => {
+  it('have gaps for a misplaced and an unlisted rule, and a constant field', async () => {
     const cluster = withFields({ view: ({ applied }) => ({ applied, closed: false }) });
     const report = await run(cluster, { from: toy.root, rules: './Own.tla' });
     expect(keysOf(report)).toEqual([
       'initial-states-only:Misplaced',
-      'unlisted-rule:Forgotten',
-      'no-goals',
-      'constant-field:closed',
+      'ineffective-formula:Forgotten',
+      'incomplete-view:closed',
     ]);
+  });
+
+  it('block if the view lacks a field that one of them reads', async () => {
+    const report = await run(primaryBackup(), { from: toy.root, rules: './Own.tla' });
+    expect(report.gaps).toContainEqual(
+      expect.objectContaining({ id: 'unchecked-property', name: 'Open', isFatal: true }),
+    );
   });
 
   it('have gaps if they cannot fail', async () => {

@@ -100,7 +100,7 @@ describe('the list of what was checked', () => {
         { ...small, gaps: {}, waivers: { progress: 'known' } },
       );
       expect(report).toMatchObject({ verdict: 'ok', checked: ['linearizability'] });
-      expect(report.gaps![0]).toMatchObject({ id: 'often-waived', name: 'progress' });
+      expect(report.gaps![0]).toMatchObject({ id: 'behind-failure', name: 'progress' });
       expect(report.notChecked).toContainEqual({
         name: 'linearizability',
         reason: `the final state of ${report.waivers[0]!.runs} of ${report.runs} runs, because progress is waived`,
@@ -153,7 +153,7 @@ describe.skipIf(!hasJava)('the rules', () => {
     expect(report.gaps).toEqual(
       expect.arrayContaining([
         expect.objectContaining({ id: 'unchecked-rule', name: 'OneLeader' }),
-        expect.objectContaining({ id: 'skipped-goal', name: 'GoalLeaderChange' }),
+        expect.objectContaining({ id: 'unchecked-rule', name: 'GoalLeaderChange' }),
       ]),
     );
   });

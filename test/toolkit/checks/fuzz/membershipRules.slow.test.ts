@@ -64,7 +64,7 @@ describe.skipIf(!hasJava)('the raft rules with members', { timeout: 60_000 }, ()
     expect(rules.mistakes!(true)).toEqual([]);
     const fresh = await load('raft', fields);
     run(fresh, [['c', candidate], vote], { ...two, durable: { log: [] } });
-    expect(fresh.mistakes!(true)).toMatchObject([{ id: 'no-candidate' }]);
+    expect(fresh.mistakes!(true)).toMatchObject([{ id: 'unchecked-rule' }]);
   });
 
   it('lets a match index start again only when the membership changes', () => {
@@ -141,7 +141,11 @@ describe.skipIf(!hasJava)('the raft rules with members', { timeout: 60_000 }, ()
     expect(plain.goals.has('GoalCompletedChange')).toBe(false);
     const joint = { voters: ['a', 'c'], outgoingVoters: ['a', 'b'] };
     run(plain, [...elected, ['a', joint]], two);
-    expect(plain.skipped).toContainEqual({ name: 'QuorumsIntersect', fields: ['configIndex'] });
+    expect(plain.skipped).toContainEqual({
+      name: 'QuorumsIntersect',
+      fields: ['configIndex'],
+      isShipped: true,
+    });
     expect(Object.fromEntries(plain.goals)).toMatchObject({
       GoalCompletedChange: false,
       GoalCommittedChange: false,

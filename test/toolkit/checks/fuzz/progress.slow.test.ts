@@ -105,7 +105,7 @@ describe('a majority', () => {
     const report = await run(template);
     expect(report.verdict).toBe('ok');
     expect(report.eventCounts['outage']).toBeGreaterThan(1);
-    expect(gapOf(report, 'no-outage')).toBeUndefined();
+    expect(gapOf(report, 'event-never-happened')).toBeUndefined();
   });
 
   it('that needs every node fails, with the node that is down', { tags: 'full' }, async () => {
@@ -122,7 +122,7 @@ describe('a majority', () => {
 
   it('is all that an outage leaves, so a larger promise is a gap', async () => {
     const report = await run({ ...template, nodes: 2, tolerates: 1 });
-    expect(gapOf(report, 'no-outage')).toMatchObject({ name: 'tolerates' });
+    expect(gapOf(report, 'event-never-happened')).toMatchObject({ name: 'tolerates' });
   });
 
   it(
@@ -200,17 +200,13 @@ describe('an undeclared promise', () => {
     ['repair', neverResends()],
     ['answers', { ...template, read }, []],
     ['reads', { ...template, read: () => true }, []],
-  ])(
-    'is a gap, which a strict project refuses: %s',
-    { tags: 'full' },
-    async (name, cluster, decisions) => {
-      const report = await runUndeclared(cluster, decisions);
-      expect(report.verdict).toBe('ok');
-      const gaps = report.gaps!.filter(({ id }) => id === 'undeclared-progress');
-      expect(gaps.map((each) => each.name)).toContain(name);
-      expect(concludeReport({ ...report, gaps }, { strict: true }).verdict).toBe('unknown');
-    },
-  );
+  ])('makes the search inconclusive: %s', { tags: 'full' }, async (name, cluster, decisions) => {
+    const report = await runUndeclared(cluster, decisions);
+    expect(report.verdict).toBe('unknown');
+    const gaps = report.gaps!.filter(({ id }) => id === 'undeclared-progress');
+    expect(gaps.map((each) => each.name)).toContain(name);
+    expect(concludeReport({ ...report, gaps }).verdict).toBe('unknown');
+  });
 
   it.skipIf(!hasJava)('is declared by the rules of a log only if it has ballots', async () => {
     expect((await load('log', 'decided applied')).isConsensus).toBe(false);
@@ -249,7 +245,7 @@ describe('an undeclared promise', () => {
       expect((await runUndeclared(needsEveryNode(), ['take down c'], raft)).failure?.name).toBe(
         'progress',
       );
-      expect((await runUndeclared({ ...template, read }, [], raft)).verdict).toBe('ok');
+      expect((await runUndeclared({ ...template, read }, [], raft)).verdict).toBe('unknown');
     },
     60_000,
   );
@@ -359,13 +355,13 @@ describe('members', () => {
 
   it('that no view names are a gap', async () => {
     const { gaps } = await run(withLearners((view) => ({ ...view, voters: ['a', 'b', 'c'] })));
-    const unjudged = gaps!.filter(({ id }) => id === 'unjudged-members');
+    const unjudged = gaps!.filter(({ id }) => id === 'incomplete-view');
     expect(unjudged.map(({ name }) => name)).toEqual(['d', 'e']);
   });
 
   it('whose changes no view shows are a gap', async () => {
     const report = await run({ ...template, changes: { add: () => true } });
-    expect(gapOf(report, 'unjudged-members')).toMatchObject({ name: 'changes' });
+    expect(gapOf(report, 'incomplete-view')).toMatchObject({ name: 'changes' });
   });
 
   it.skipIf(!hasJava)(
@@ -380,7 +376,7 @@ describe('members', () => {
       const report = await run({ ...template, view }, undefined, (fields) =>
         load('raft', fields.join(' '), { hasChanges: true }),
       );
-      expect(gapOf(report, 'constant-field')).toMatchObject({ name: 'configIndex' });
+      expect(gapOf(report, 'incomplete-view')).toMatchObject({ name: 'configIndex' });
     },
   );
 
@@ -392,7 +388,7 @@ describe('members', () => {
     }));
     const report = await run(stuck);
     expect(report.verdict).toBe('unknown');
-    expect(gapOf(report, 'mostly-waived')).toBeDefined();
+    expect(gapOf(report, 'nothing-checked')).toBeDefined();
   });
 });
 
