@@ -17,6 +17,7 @@ import { adapterOf } from './adapter/adapterDriver.ts';
 import { createCaseRunner, probeOf } from './failingCase.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
 import type { ReplayContext } from './strategies.ts';
+import { isSignOfBug } from './thrownError.ts';
 import { type NameUse, watchCalls, type WatchedCall } from './watchedCalls.ts';
 import { frameText, throwingFrame } from '../../results/thrownError.ts';
 import type { StrategyResult } from './strategyResult.ts';
@@ -239,9 +240,8 @@ function wrongAnswer(
   const isDisabled = failing && probeOf(graph, failing, binding)?.allowed.length === 0;
   const refusal = `a disabled action must return ${isPure ? 'undefined' : 'false'}`;
   if (returned === undefined) {
-    const isCrash = ['TypeError', 'ReferenceError', 'RangeError'].includes(error?.name ?? '');
-    if (kind !== 'threw' || !isDisabled || isCrash) return undefined;
-    const fix = `${refusal}, so catch the exception in the binding if it is how the code refuses`;
+    if (kind !== 'threw' || !isDisabled || isSignOfBug(error?.name)) return undefined;
+    const fix = `if the code throws this very error in order to refuse, catch only it in the binding and return ${isPure ? 'undefined' : 'false'}; never catch a check of the binding's own, which has found a bug`;
     return { problem: `the model disables ${name} there`, fix };
   }
   const { value } = returned;

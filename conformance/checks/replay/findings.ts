@@ -252,8 +252,7 @@ function actionGaps(
 
 /** A pair of actions is missed only if every shard missed it. */
 function strategyGaps({ gaps, schedules }: Comparison): Gap[] {
-  const { neverOverlapped = [], keptApart = [], keptApartByChoice = [] } = schedules ?? {};
-  const missed = new Set([...neverOverlapped, ...keptApart, ...keptApartByChoice]);
+  const missed = new Set(schedules?.neverOverlapped);
   return gaps.filter(({ id, name }) => id !== 'pair-not-overlapped' || missed.has(name!));
 }
 

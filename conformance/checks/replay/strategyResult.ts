@@ -72,9 +72,7 @@ export type StrategyCoverage =
   | { readonly type: 'guided'; readonly guided: GuidedCoverage }
   | { readonly type: 'histories'; readonly histories: HistoryCheckResult }
   /** A simulation did not try the disabled actions. */
-  | { readonly type: 'refusals-skipped'; readonly reason: string }
-  /** The strategy declined to check this code, and its gap says why. */
-  | { readonly type: 'declined' };
+  | { readonly type: 'refusals-skipped'; readonly reason: string };
 
 export type ResultOfType<Type extends StrategyResult['type']> = Extract<
   StrategyResult,

@@ -24,6 +24,16 @@ export function errorOf(cause: unknown): ThrownError {
   return { name, message, stack: kept.join('\n'), frames: kept.slice(start).flatMap(parseFrame) };
 }
 
+const bugNames: readonly unknown[] = [
+  'TypeError',
+  'ReferenceError',
+  'RangeError',
+  'AssertionError',
+];
+
+/** Whether an error of this name is a crash or a failed assertion, which no advice may suggest to hide. */
+export const isSignOfBug = (errorName: unknown): boolean => bugNames.includes(errorName);
+
 /** A stack starts with the message, whose lines may themselves look like frames. */
 export function headerLineCount(stack: string, message: string): number {
   const index = stack.indexOf(message);

@@ -124,7 +124,5 @@ export function mergeScheduleCoverage(a: ScheduleCoverage, b: ScheduleCoverage):
     sampled: a.sampled + b.sampled,
     hasPauses: a.hasPauses || b.hasPauses,
     neverOverlapped: a.neverOverlapped.filter((pair) => b.neverOverlapped.includes(pair)),
-    keptApart: [...new Set([...a.keptApart, ...b.keptApart])],
-    keptApartByChoice: [...new Set([a, b].flatMap((each) => each.keptApartByChoice ?? []))],
   };
 }

@@ -103,10 +103,6 @@ export const scheduleCoverageSchema = z.object({
   hasPauses: z.boolean(),
   /** Pairs of actions, as `A || B`, that were never open at once. */
   neverOverlapped: z.array(z.string()),
-  /** Pairs that did not compete for one first argument, because that may name their caller. */
-  keptApart: z.array(z.string()),
-  /** Pairs that did not compete for one of their `choices`, which the binding may use only once. */
-  keptApartByChoice: z.array(z.string()).optional(),
 });
 
 export type SavedSchedule = z.output<typeof savedScheduleSchema>;

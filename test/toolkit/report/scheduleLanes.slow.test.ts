@@ -83,7 +83,7 @@ describe('the lanes of a schedule', () => {
 
 it('states the bound of a search among the facts of a report, and leaves the rest to its gaps', () => {
   const counts = { states: 1, systematic: 2, sampled: 3, hasPauses: true };
-  const coverage = { ...counts, completed: [], neverOverlapped: ['A || B'], keptApart: [] };
+  const coverage = { ...counts, completed: [], neverOverlapped: ['A || B'] };
   expect(scheduleFacts(coverage, 'Schedules')).toEqual([
     ['Schedules', expect.stringMatching(/^5 tried.*;\s+not exhaustive/)],
   ]);

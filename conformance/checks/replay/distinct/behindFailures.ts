@@ -13,8 +13,8 @@ const namesMax = 8;
 const keptGaps: ReadonlySet<GapId> = new Set([
   'behind-failure',
   'replay-time-budget',
-  'short-races-unfinished',
-  'unvisited-states',
+  'unfinished',
+  'no-schedule-bound',
 ] as const);
 
 export function behindFailure(text: string, name?: string): Gap {

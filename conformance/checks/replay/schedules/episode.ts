@@ -82,21 +82,33 @@ export class Episode<S> {
 
   /** Whether the model enables all running calls, so that at least one of them must return. */
   owesProgress(): boolean {
-    const { driver, calls } = this;
-    const running = calls.filter(({ isRunning }) => isRunning);
+    const running = this.calls.filter(({ isRunning }) => isRunning);
     if (this.isPlain) return true;
-    if (this.hasFault) return false;
-    const hasLost = (call: ScheduledCall): boolean =>
-      this.rivalsOf(call).some(({ isTaken }) => isTaken) && this.isContested(call);
-    // Waiting is one way to refuse, and in real time it is too slow to find out whether it ends.
-    if ((driver.binding.refines === true || this.policy.usesRealIo) && running.every(hasLost))
-      return false;
+    if (this.hasFault || running.every((call) => this.mayRefuseByWaiting(call))) return false;
+    return this.enabledWaiters().length === running.length;
+  }
+
+  /** A running call that neither the model nor a lost race keeps waiting, if there is one. */
+  hungCall(): ScheduledCall | undefined {
+    return this.enabledWaiters().find((call) => !this.mayRefuseByWaiting(call));
+  }
+
+  /** Waiting is one way to refuse, and in real time it is too slow to find out whether it ends. */
+  private mayRefuseByWaiting(call: ScheduledCall): boolean {
+    if (this.driver.binding.refines !== true && !this.policy.usesRealIo) return false;
+    return this.rivalsOf(call).some(({ isTaken }) => isTaken) && this.isContested(call);
+  }
+
+  /** The running calls that the model enables after every order of the others. */
+  private enabledWaiters(): ScheduledCall[] {
+    const { driver, calls } = this;
     const obligations = calls.map((call) => ({
       ...this.obligationOf(call),
       ...(call.isRunning && { mayStep: false }),
     }));
     const { ends, crossesBound } = linearize(driver, this.starts, obligations);
-    return !crossesBound && ends.length > 0 && running.every((c) => this.enables(c.label, ends));
+    if (crossesBound || ends.length === 0) return [];
+    return calls.filter((call) => call.isRunning && this.enables(call.label, ends));
   }
 
   enables(label: number, positions: readonly Position[] = this.starts): boolean {

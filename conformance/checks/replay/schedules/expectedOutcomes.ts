@@ -1,7 +1,8 @@
 /** Recognizes the errors and results that a binding tells callers to expect under contention. */
-import { isDeepStrictEqual } from 'node:util';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import type { ErrorPattern, OverlapOptions } from '../../../project/binding/runningBinding.ts';
 import { BindingCallError } from '../actionInvoker.ts';
+import { isSignOfBug } from '../thrownError.ts';
 import type { ScheduledCall } from './callControl.ts';
 
 const causesMax = 8;
@@ -30,6 +31,17 @@ export const isDatabaseConflict = (error: unknown): boolean =>
     ({ code, severity }) =>
       typeof severity === 'string' && typeof code === 'string' && conflictCode.test(code),
   );
+
+/** The entry of `overlap.errors` for an error, as source text. Undefined if it is the sign of a bug. */
+export function patternFor(error: unknown): string | undefined {
+  const chain = withCauses(error);
+  const { name, message } = chain[0] ?? {};
+  if (isSignOfBug(name)) return undefined;
+  const code = chain.map((each) => each['code']).find((each) => typeof each === 'string');
+  const ownName = name === 'Error' ? undefined : name;
+  const text = code ?? ownName ?? message;
+  return typeof text === 'string' ? inspect(text, { breakLength: Infinity }) : undefined;
+}
 
 function matches(pattern: ErrorPattern, error: Record<string, unknown>): boolean {
   const { code, name, message } = error;

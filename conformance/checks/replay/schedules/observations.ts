@@ -1,4 +1,5 @@
 /** What the search learns about the code while it runs. A declaration always wins over this. */
+import { Replacements } from './replacements.ts';
 
 /** How an action has behaved in calls that ran alone. */
 export interface Traits {
@@ -18,8 +19,10 @@ export interface Traits {
   unpausedMethod?: string | undefined;
   /** A store method that it has called without waiting for the result. */
   unawaitedMethod?: string | undefined;
-  /** Virtual time has passed during a call of it. */
-  movesClock?: boolean;
+  /** The binding has set a timer in a call of it, and has then waited. */
+  setsTimer?: boolean;
+  /** It has called a store, or asynchronous code outside the binding. A timer that it fired does not count. */
+  awaitsCode?: boolean;
   /** It has asked the runtime to advance time. */
   advancesTime?: boolean;
   /** Without a spec: a timer that it set was still pending at the end of a run. */
@@ -39,10 +42,9 @@ export class Observations {
   hasRealIo = false;
   /** Returned values were to be compared, but the calls alone do not determine a run. */
   skipsResults = false;
-  /** Pairs of actions that were kept apart because their first argument may be their caller. */
-  readonly keptApart: Set<string> = new Set();
-  /** Pairs of actions that were kept from having the same choice at once. */
-  readonly keptApartByChoice: Set<string> = new Set();
+  /** The code has opened a real socket, and the binding does not say whether calls may overlap. */
+  hasUndeclaredSocket = false;
+  readonly replacements: Replacements = new Replacements();
   /** The variables that a call changes outside its store calls. A fault may leave them behind. */
   readonly memoryColumns: Set<number> = new Set();
   /** Whether two calls were ever paused at once, and whether one had to wait for a paused one. */

@@ -21,17 +21,20 @@ export async function checkSaved<S>(
 ): Promise<void> {
   const { context } = runs.runner;
   const scriptBySchedule = new Map(schedules.map((each) => [each, scriptOf(context, each)]));
-  const passed: SavedSchedule[] = [];
+  const hasDoubtByPassed = new Map<SavedSchedule, boolean>();
   for (const schedule of schedules) {
     if (runs.found !== undefined || context.driver.isStopped) return;
     const { seed, decisions } = schedule;
     const failuresBefore = runs.triage?.count;
     context.policy.repeat(schedule, { mustRecover: true, declaresChoices: true });
-    await runs.run(new ReplayScheduler(decisions), { seed, isDetailed: true });
-    if (runs.triage?.count === failuresBefore) passed.push(schedule);
+    const { run } = await runs.run(new ReplayScheduler(decisions), { seed, isDetailed: true });
+    if (runs.triage?.count === failuresBefore)
+      hasDoubtByPassed.set(schedule, run?.doubt !== undefined);
   }
-  for (const schedule of passed) {
+  for (const [schedule, hasDoubt] of hasDoubtByPassed) {
     if (runs.found !== undefined) return;
+    // A schedule says nothing about the overlaps that it lacks.
+    context.policy.avoidsDoubts = !hasDoubt;
     await searchAround(runs, schedule, scriptBySchedule.get(schedule)!);
   }
 }

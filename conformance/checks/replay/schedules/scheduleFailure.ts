@@ -30,12 +30,25 @@ export function scheduleFailure<S>(
   if (isStop && context.policy.declared.recovers === undefined)
     hints.push('if the code may stop serving after a fault, set `overlap: { recovers: false }`');
   if (run.hasRetriedInVain) hints.push('a retry of the call does not repair this');
+  hints.push(...waitHints(context, run));
   let failure: ReplayFailure;
   if ('report' in mismatch) failure = describer.describeRun(mismatch.report, saved, path);
   else if ('row' in mismatch || context.policy.hasSpec)
     failure = describer.describe(mismatch, saved);
   else failure = describer.describeRun(bareReport(mismatch.rejection), saved, path);
   return hints.reduce(withHint, failure);
+}
+
+/** Two overlapping calls that sleep take only as long as one, so their action may be a wait. */
+function waitHints<S>({ policy }: SearchContext<S>, run: ScheduledRun<S>): string[] {
+  if (policy.strict || policy.declared.waits !== undefined) return [];
+  const sleepers = firstDisturbed(run).calls.filter(({ label }) => {
+    const { sleepsMs, advancesTime, usesStore } = policy.traitsOf(label);
+    return advancesTime === true || (sleepsMs > 0 && usesStore !== true);
+  });
+  const call = sleepers.find(({ label }) => !policy.passesTime(label));
+  if (sleepers.length < 2 || call === undefined) return [];
+  return [`if ${policy.actionOf(call.label)} only passes time, list it in \`overlap.waits\``];
 }
 
 /** How to declare that a call gives up after a choice of its store, and how to leave each choice out. */

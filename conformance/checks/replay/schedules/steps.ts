@@ -241,7 +241,7 @@ export class StepLister<S> {
     { preemptions }: RunState<S>,
   ): Switch {
     // Reading the clock is like reading the store: the value can be stale by the first store call.
-    const passesTime = next.move.type === 'begin' && this.policy.passesTime(next.move.label);
+    const passesTime = next.move.type === 'begin' && this.movesClock(next.move.label);
     const isPromising =
       move.type !== 'resume' ||
       isBetweenStoreCalls(move.held) ||
@@ -249,6 +249,10 @@ export class StepLister<S> {
     // Letting a stalled call land here completes a race, whereas a new call only begins another.
     const repeatRank = next.move.type === 'begin' ? 2 * preemptions : Math.max(0, preemptions - 1);
     return { place: kind, preemptions: 1, rank: (isPromising ? 0 : 2) + repeatRank };
+  }
+
+  private movesClock(label: number): boolean {
+    return this.policy.passesTime(label) || this.policy.traitsOf(label).advancesTime === true;
   }
 
   /** The faults, timers and choices of the store that can strike where `next` would continue. */
@@ -298,8 +302,7 @@ export class StepLister<S> {
     return policy.labels.flatMap((label): ScheduleStep[] => {
       if (nextLabel !== undefined && nextLabel !== this.textOf(label)) return [];
       if (wanted !== undefined && wanted !== this.textOf(label)) return [];
-      if (isTimeStopped(state) && (policy.passesTime(label) || policy.traitsOf(label).advancesTime))
-        return [];
+      if (isTimeStopped(state) && this.movesClock(label)) return [];
       const isContested = (): boolean => episode.wouldContest(open, label);
       if (
         open.length > 0

@@ -77,6 +77,32 @@ ${actionEntries(types, 'code')}  },
 `;
 }
 
+/** Names only suggest these declarations, so each is a comment until the user confirms it. */
+const proposals = [
+  {
+    option: 'except',
+    word: /^(crash|kill|shutdown|restart|reboot|recover)$/i,
+    condition: 'each stops or replaces the instance, so that no call may overlap it',
+  },
+  {
+    option: 'waits',
+    word: /^(tick|wait|sleep|elapse|expire|advance)$/i,
+    condition: 'each only passes time',
+  },
+];
+
+function proposedOverlap({ actions }: SpecTypes): string {
+  const lines = proposals.map(({ option, word, condition }) => {
+    const names = actions
+      .filter(({ name }) => name.split(/_|(?=[A-Z][a-z])/).some((part) => word.test(part)))
+      .map(({ name }) => quoteString(name));
+    return names.length === 0
+      ? ''
+      : `    // If ${condition}:\n    // ${option}: [${names.join(', ')}],\n`;
+  });
+  return lines.join('');
+}
+
 export function runningSkeleton(types: SpecTypes, paths: SkeletonPaths): string {
   const bindingType = `Running${bindingTypeName(types.module)}`;
   return `${header(types)}
@@ -98,7 +124,7 @@ ${modelFields(paths)}
     caller: [], // Any two calls may overlap. If each c makes one call at a time, write 'c'.
     faults: 1, // In each schedule, one store call may fail. Write 0 if none can.
     recovers: true, // After a store call has failed, the code must serve the next call.
-  },
+${proposedOverlap(types)}  },
   start: (constants, initial, runtime) => {
     // Create a new instance, and wrap each asynchronous dependency in runtime.interleave(…).
     // Return it with the runtime.${constantsComment(types)}    return todo('start');

@@ -347,18 +347,18 @@ describe('overlapping calls', () => {
   });
 
   it.each([
-    ['a note if only the binding awaits', runAtOnce, true],
-    ['a note if the code only sets timers for later', runAndSetTimers, true],
-    ['a gap if the code waits for a callback', runInCallback, undefined],
-    ['a gap if the code awaits', runAfterAwait, undefined],
-  ])('have %s', async (_, method, isNote) => {
+    ['a note if only the binding awaits', runAtOnce, 'suspect-input'],
+    ['a note if the code only sets timers for later', runAndSetTimers, 'suspect-input'],
+    ['a gap if the code waits for a callback', runInCallback, 'uncontrolled-await'],
+    ['a gap if the code awaits', runAfterAwait, 'uncontrolled-await'],
+  ])('have %s', async (_, method, id) => {
     const Add = async (row: Row) => (await method(() => unpaused.actions.Add(row))) !== false;
     const binding = { ...unpaused, actions: { ...unpaused.actions, Add } };
-    const { findings } = await run(counter, binding, { mode: 'overlap', steps: 200 });
-    expect(findings.gaps.find(({ id }) => id === 'uncontrolled-await')!.isNote).toBe(isNote);
+    const { gaps } = await run(counter, binding, { mode: 'overlap', steps: 200 });
+    expect(gaps.filter((key) => key.endsWith(':Add'))).toEqual([`${id}:Add`]);
   });
 
-  it('only note the error of a lock in memory that an injected crash left', async () => {
+  it('accept the error of a lock in memory that an injected crash left', async () => {
     type Locked = { row: Row; db: { add(): Promise<unknown> }; isBusy?: boolean };
     const Add = async (s: Locked) => {
       if (s.isBusy) throw new Error('busy');
@@ -378,7 +378,10 @@ describe('overlapping calls', () => {
     const [overlap, observe] = [{ caller: 'w', faults: 1 }, ({ row }: Locked) => ({ ...row })];
     const binding = { deterministic: true, overlap, start, actions: { Add }, observe };
     const { findings } = await run(model, binding, { mode: 'overlap', steps: 200 });
-    expect(findings.gaps.find(({ id }) => id === 'excused-error')!.isNote).toBe(true);
+    expect(findings.gaps.map(({ id }) => id)).not.toContain('excused-error');
+    expect(findings.gaps.find(({ id }) => id === 'unchecked-final-state')!.accepted).toMatch(
+      /crash/,
+    );
   });
 
   it('advise on an await that involves no store, which looks like one in memory', async () => {
@@ -535,10 +538,9 @@ describe('overlapping calls', () => {
         const Deliver = async (db: ReturnType<typeof createInbox>['store']) =>
           (await db.has()) || (await db.insert().catch(wrap), true);
         const result = await searchWith(inbox, createInbox, { Deliver }, overlap);
-        expect([result.kind, result.gaps.includes('undeclared-conflict:Deliver')]).toEqual([
-          kind,
-          isGap,
-        ]);
+        const open = result.findings.gaps.filter(({ accepted }) => accepted === undefined);
+        expect(result.kind).toBe(kind);
+        expect(open.some(({ next }) => next.includes("errors: ['23505']"))).toBe(isGap);
       },
     );
 
@@ -571,7 +573,7 @@ describe('overlapping calls', () => {
       },
     );
 
-    it('pass a half-done call that its retry completes, and say so', async () => {
+    it('are inconclusive if only its retry completes a half-done call', async () => {
       const mail = modelOf<{ sent: boolean; marked: boolean }>(
         { sent: false, marked: false },
         { Send: () => ({ sent: true, marked: true }) },
@@ -581,10 +583,11 @@ describe('overlapping calls', () => {
         const store = { set: async (key: keyof typeof row) => (row[key] = true) };
         return { store, observe: () => ({ ...row }) };
       };
-      const { verdict, gaps } = await searchWith(mail, create, {
+      const { findings, gaps } = await searchWith(mail, create, {
         Send: async (db) => (await db.set('sent'), db.set('marked')),
       });
-      expect([verdict, gaps.includes('completed-by-retry:Send')]).toEqual(['ok', true]);
+      expect(gaps).toContain('completed-by-retry:Send');
+      expect(conclude(findings).verdict).toBe('unknown');
     });
 
     it.each([
@@ -610,7 +613,7 @@ describe('overlapping calls', () => {
         { results: true },
         choices,
       );
-      expect(gaps).toContain('uncompared-results');
+      expect(gaps).toContain('unchecked-final-state');
     });
 
     it('report a store call that nobody awaits', async () => {

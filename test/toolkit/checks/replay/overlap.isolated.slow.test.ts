@@ -111,7 +111,7 @@ describe('a lock', () => {
     await expect(failureOf(lockModel, misspelt)).rejects.toThrow('names Aquire');
   });
 
-  it('that opens sockets gets overlapping calls only if the binding asks for them', async () => {
+  it('that opens sockets is raced, and has a violation only if the binding asks for overlaps', async () => {
     const overSockets = (overrides = {}) =>
       lockBinding(checkThenAct, {
         start: async (_constants, _initial, runtime) => {
@@ -125,7 +125,7 @@ describe('a lock', () => {
     const { verdict, gaps } = await runStrategies(contextOf(lockModel, overSockets(), 1)).then(
       totalsOf,
     );
-    expect([verdict, gaps]).toMatchObject(['ok', [{ id: 'calls-not-overlapped' }]]);
+    expect([verdict, gaps]).toMatchObject(['ok', [{ id: 'undeclared-overlap' }]]);
     expect((await failureOf(lockModel, overSockets({ overlap: true }))).kind).toBe('forbidden');
   });
 
@@ -273,12 +273,52 @@ describe('a counter', () => {
     },
   );
 
-  it("gets no overlapping calls if the action's name suggests that it waits, as ClockTick does", async () => {
-    const binding = counterBinding(readThenWrite, {}, 'ClockTick');
-    const result = await searchSchedules(contextOf(counterModel('ClockTick'), binding, 1)).then(
-      totalsOf,
-    );
-    expect(result).toMatchObject({ verdict: 'ok', paths: 0 });
+  it.each(['ClockTick', 'Expire', 'Close', 'Reconnect', 'ResetPassword', 'Crash'])(
+    'loses an update even if its action is called %s',
+    async (action) => {
+      const binding = counterBinding(readThenWrite, {}, action);
+      expect((await failureOf(counterModel(action), binding)).kind).toBe('forbidden');
+    },
+  );
+
+  describe('of ticks', () => {
+    const sleep = (ms: number) => new Promise((done) => setTimeout(done, ms));
+    const clockModel: Model = {
+      parameterNames: { Pass: [] },
+      graph: graphOf({
+        initial: [{ n: 0 }],
+        labels: [{ action: 'Pass', args: [] }],
+        next: ({ n }) => [{ n: (Number(n) + 1) % 3 }],
+      }),
+    };
+    type Clock = { startedAt: number; tickMs: number; runtime: Runtime };
+    const gapsOf = async (Pass: (clock: Clock) => unknown, overlap = {}) => {
+      const binding: RunningBinding<Clock> = {
+        name: 'clock',
+        spec: 'Clock.tla',
+        deterministic: true,
+        overlap,
+        start: (_constants, _initial, runtime) => ({ startedAt: Date.now(), tickMs: 10, runtime }),
+        actions: { Pass },
+        observe: ({ startedAt, tickMs }) => ({ n: ((Date.now() - startedAt) / tickMs) % 3 }),
+      };
+      const { verdict, gaps } = await searchSchedules(contextOf(clockModel, binding, 1)).then(
+        totalsOf,
+      );
+      expect(verdict).toBe('ok');
+      return gaps.map(({ id }) => id);
+    };
+
+    it('passes if its action is seen only to wait', async () => {
+      expect(await gapsOf(({ runtime, tickMs }) => runtime.advance(tickMs))).toEqual([]);
+      expect(await gapsOf(() => sleep(10))).toEqual([]);
+    });
+
+    it('asks whether an action that sleeps and takes the instance only waits', async () => {
+      const Pass = ({ tickMs }: Clock) => sleep(tickMs);
+      expect(await gapsOf(Pass)).toEqual(['undeclared-overlap']);
+      expect(await gapsOf(Pass, { waits: ['Pass'] })).toEqual([]);
+    });
   });
 
   it('reproduces a race that depends on the schedule from its seed', { tags: 'full' }, async () => {

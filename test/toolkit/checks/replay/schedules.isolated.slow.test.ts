@@ -87,7 +87,7 @@ describe('the calls after a fault', () => {
   const outcomeOf = async (Set: Actions[string], overlap = {}) => {
     const options = { steps: 100, overlap: { caller: [], ...overlap } };
     const { verdict, gaps } = await search(model, { Set }, options);
-    return gaps.find(({ id }) => id === 'excused-after-fault')?.id ?? verdict;
+    return gaps.find(({ id }) => id.endsWith('-fault'))?.id ?? verdict;
   };
 
   it.each([{}, { faults: 1 }])('break a promise if a flag stays set: %j', async (overlap) => {
@@ -99,14 +99,36 @@ describe('the calls after a fault', () => {
     expect(await outcomeOf(Set, { ...overlap, recovers: true })).toBe('violation');
   });
 
-  it('are excused if a guard of the binding, or a lock in the store, may refuse them', async () => {
+  it('block if a guard of the binding, or a lock in the store, refuses them for ever', async () => {
     const guarded = (s: Subject) => !s.memory.wasCalled && (s.memory.wasCalled = true) && set(s);
     const locked = async (s: Subject) => {
       s.table.row.lock ??= false;
       const unlock = () => s.db.write({ lock: false });
       return (await s.db.write({ lock: true }, { lock: false })) && set(s).finally(unlock);
     };
-    for (const Set of [guarded, locked]) expect(await outcomeOf(Set)).toBe('excused-after-fault');
+    for (const Set of [guarded, locked]) expect(await outcomeOf(Set)).toBe('undeclared-fault');
+  });
+
+  describe('on a lock in the store', () => {
+    const lock = async ({ db, table }: Subject, leaseMs: number) => {
+      const until = (table.row.until ??= 0);
+      return Number(until) <= Date.now() && db.write({ until: Date.now() + leaseMs }, { until });
+    };
+    const setAndUnlock = (s: Subject) => set(s).finally(() => s.db.write({ until: 0 }));
+    const refusing = (leaseMs: number) => async (s: Subject) =>
+      (await s.db.read(), await lock(s, leaseMs)) && setAndUnlock(s);
+    const polling = (leaseMs: number) => async (s: Subject) => {
+      while (!(await s.db.read(), await lock(s, leaseMs))) await sleep(50);
+      return setAndUnlock(s);
+    };
+
+    it.each([
+      ['refuse', refusing],
+      ['wait', polling],
+    ])('may %s until it expires, but not for ever', async (_, withLease) => {
+      expect(await outcomeOf(withLease(60_000))).toBe('excused-after-fault');
+      expect(await outcomeOf(withLease(1e12))).toBe('undeclared-fault');
+    });
   });
 
   it('may follow a declared result that reports the fault', async () => {
@@ -183,7 +205,6 @@ describe('a job with an owner', () => {
       expect(verdict).toBe('ok');
       expect(schedules).toMatchObject({ states: 5, hasPauses: true, neverOverlapped: [] });
       expect(schedules!.completed).toContainEqual({ calls: 1, preemptions: 0, faults: 1 });
-      expect(schedules!.keptApart).toContain('Claim || Complete');
     },
   );
 
@@ -241,15 +262,12 @@ describe('the first argument of a call', () => {
   const Ship: Actions[string] = async ({ db }, o) =>
     (await db.read())[o] === 'open' && db.write({ [o]: 'shipped' });
 
-  it('is taken for a resource if the code checks it in the store', async () => {
-    expect((await failureOf(modelWith('o'), { Ship }))?.kind).toBe('forbidden');
-  });
-
-  it('is taken for a caller if its name says so, unless the binding denies that', async () => {
-    const { verdict, schedules } = await search(modelWith('worker'), { Ship });
-    expect([verdict, schedules!.keptApart]).toEqual(['ok', ['Ship || Ship']]);
+  it.each(['o', 'worker'])('may be a caller, whether or not it is called %s', async (name) => {
+    const { verdict, gaps } = await search(modelWith(name), { Ship });
+    expect(verdict).toBe('ok');
+    expect(gaps.map(({ id }) => id)).toContain('undeclared-overlap');
     const overlap = { caller: [] };
-    expect((await search(modelWith('worker'), { Ship }, { overlap })).verdict).toBe('violation');
+    expect((await search(modelWith(name), { Ship }, { overlap })).verdict).toBe('violation');
   });
 
   it('is a caller if the binding says so, even in strict mode', async () => {
@@ -332,7 +350,7 @@ describe('a payment with an outbox', () => {
       (await db.write({ paid: true }, { paid: false })) && (memory.event = true);
     const { verdict, gaps } = await search(model, { Pay });
     expect(verdict).toBe('ok');
-    expect(gaps).toMatchObject([{ id: 'variable-unchecked-after-fault', name: 'event' }]);
+    expect(gaps).toMatchObject([{ id: 'unchecked-final-state', name: 'event' }]);
     expect((await search(model, { Pay }, { overlap: { faults: 1 } })).verdict).toBe('violation');
   });
 });
@@ -551,13 +569,11 @@ describe('the choices of an action', () => {
   });
   const [racy, correct] = [actionsWith({}), actionsWith({ a: 0, b: 0 })];
 
-  it('are shared by two calls only if the binding names its callers, and the result says so', async () => {
+  it('are shared by two calls, whose failure is a violation if the binding names its callers', async () => {
     const choices = { Take: () => ['job'] };
     const { verdict, gaps } = await search(model, racy, { choices });
     expect(verdict).toBe('ok');
-    expect(gaps).toContainEqual(
-      expect.objectContaining({ id: 'pair-not-overlapped', name: 'Take || Take' }),
-    );
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'undeclared-overlap' }));
     const overlap = { caller: 'w' };
     expect((await search(model, racy, { choices, overlap })).verdict).toBe('violation');
   });
@@ -619,6 +635,36 @@ it('leaves time for overlapping calls if the code is slow in real time', async (
   const start = () => ({ table: new Table({ n: 0 }), memory: {} }) as Subject;
   const options = { start, deterministic: false, steps: 10_000, budgetMs: 3_000 };
   expect((await search(model, { Add }, options)).verdict).toBe('violation');
+});
+
+it('blocks if a call that has to wait holds up one that the model enables', async () => {
+  const model = modelOf(
+    { holder: '' },
+    {
+      'Lock(c)': ({ holder }, c) => holder === '' && { holder: c },
+      'Unlock(c)': ({ holder }, c) => holder === c && { holder: '' },
+    },
+  );
+  const never = new Promise(() => undefined);
+  const gapsOf = async (holdsUpOthers: boolean) => {
+    const actions: Actions = {
+      async Lock({ db, memory }, c) {
+        if ((await db.read()).holder !== '') return false;
+        if (await db.write({ holder: c }, { holder: '' })) return true;
+        memory.isWaiting = holdsUpOthers;
+        return never;
+      },
+      async Unlock({ db, memory }, c) {
+        if ((await db.read()).holder !== c) return false;
+        return memory.isWaiting ? never : db.write({ holder: '' }, { holder: c });
+      },
+    };
+    const overlap = { caller: 'c', faults: 0 };
+    const { gaps } = await search(model, actions, { overlap, stepMs: 200 });
+    return gaps.map(({ id }) => id);
+  };
+  expect(await gapsOf(false)).not.toContain('excused-error');
+  expect(await gapsOf(true)).toContain('excused-error');
 });
 
 describe('a binding that expects no faults', () => {

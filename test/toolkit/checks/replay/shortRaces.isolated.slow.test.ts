@@ -112,7 +112,7 @@ describe('the short races', { timeout: 120_000 }, () => {
   it('name the nearest state that they left out', { tags: 'full' }, async () => {
     const { verdict, gaps, schedules } = await check(limited(100), 2_000, true);
     expect(verdict).toBe('ok');
-    expect(gaps).toContain('unvisited-states');
+    expect(gaps).toContain('no-schedule-bound');
     expect(schedules!.shortRaces!.unvisited).toEqual(Array.from({ length: 16 }, () => 'Pin'));
   });
 
@@ -126,10 +126,10 @@ describe('the short races', { timeout: 120_000 }, () => {
     },
   );
 
-  it('run a race even if learning the groups spends the budget', async () => {
+  it('are unfinished if the steps end before each pair was raced once', async () => {
     const { verdict, gaps } = await check(merged(8, counter), 1);
-    expect(verdict).toBe('ok');
-    expect(gaps).toContain('short-races-unfinished');
+    expect(verdict).toBe('unknown');
+    expect(gaps).toContain('unfinished');
   });
 });
 

@@ -31,7 +31,7 @@ async function check<Store extends object>(
   const gaps = report
     .gaps!.filter(({ isNote, accepted }) => !isNote && !accepted)
     // These few steps complete the short races, but not the search of a whole group.
-    .filter(({ id, text }) => id !== 'unvisited-states' || !text.includes('two and three calls'));
+    .filter(({ id, text }) => id !== 'no-schedule-bound' || !text.includes('two and three calls'));
   return { outcome: [report.verdict, ...gaps.map(({ id }) => id)], failure: report.failures[0] };
 }
 
@@ -180,7 +180,7 @@ describe('after a fault', () => {
   });
 
   it(
-    'a result can be declared for faults alone, and a lock left in the store is a gap',
+    'a result can be declared for faults alone, and a lock left in the store blocks',
     { tags: 'full' },
     async () => {
       const connect = (row: Row) => {
@@ -189,7 +189,7 @@ describe('after a fault', () => {
       };
       const serve = (db: ReturnType<typeof connect>) => async () =>
         (await db.lock(true)) ? (await db.add(), db.lock(false)) : 500;
-      expect((await check(connect, serve, declared)).outcome).toContain('excused-after-fault');
+      expect((await check(connect, serve, declared)).outcome).toContain('undeclared-fault');
       const refusals = [(result: unknown, afterFault: boolean) => afterFault && result === 500];
       expect((await check(table, answering(0), { overlap: { refusals } })).outcome).toEqual(['ok']);
       const { failure } = await check(connect, serve, { overlap: { refusals } });

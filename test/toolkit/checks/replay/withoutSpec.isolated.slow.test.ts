@@ -55,7 +55,7 @@ describe('a race', () => {
     { tags: 'full' },
     async () => {
       const { verdict, gaps, report } = await check({ Add });
-      expect([verdict, gaps]).toEqual(['ok', ['unvisited-states', 'no-spec']]);
+      expect([verdict, gaps]).toEqual(['ok', ['no-spec', 'no-schedule-bound']]);
       expect(report).toMatchObject({ specFree: true, knownBad: [{ rejected: true }] });
       expect(report.schedules!.shortRaces).toMatchObject({ pairs: 1, isComplete: true });
       expect(report.schedules!.groups).toMatchObject([{ isFinished: true }]);
@@ -144,12 +144,12 @@ describe('a crash', () => {
   });
   const alone = { observe, args: { Send: { by: ['ann'] } }, overlap: { caller: 'by' } };
 
-  it('is harmless if the retry completes the call', async () => {
+  it('blocks if only the retry completes the call', async () => {
     const { verdict, gaps } = await check(
       sendWith(() => 'key'),
       alone,
     );
-    expect([verdict, gaps.includes('completed-by-retry')]).toEqual(['ok', true]);
+    expect([verdict, gaps.includes('completed-by-retry')]).toEqual(['unknown', true]);
   });
 
   it('fails if the retry uses a new key', async () => {
@@ -187,7 +187,7 @@ describe('a crash', () => {
     },
   );
 
-  it('is left unchecked if the retry is told to wait for its lock', async () => {
+  it('blocks if the retry is told to wait for a lock that never expires', async () => {
     const Locked = async (s: Subject) => {
       if (!(await s.db.swap('lock', undefined, 1))) return 'busy';
       await Add(s);
@@ -198,7 +198,7 @@ describe('a crash', () => {
       { overlap: { refusals: ['busy'] } },
       { steps: 60 },
     );
-    expect([verdict, gaps.includes('unchecked-final-state')]).toEqual(['ok', true]);
+    expect([verdict, gaps.includes('undeclared-fault')]).toEqual(['unknown', true]);
   });
 
   it('fails between two writes', async () => {
@@ -220,7 +220,7 @@ it('tolerates generated ids, tokens and times, and says so', { tags: 'full' }, a
   );
   expect([verdict, gaps]).toEqual([
     'ok',
-    ['unvisited-states', 'no-spec', 'generated-values', 'faults-not-injected'],
+    ['no-spec', 'generated-values', 'no-schedule-bound', 'faults-not-injected'],
   ]);
 });
 
