@@ -31,7 +31,7 @@ declare module 'vitest' {
     toConform(this: Matchers<T>, options?: ConformOptions): Promise<void>;
     /**
      * Asserts that a trace file or a list of steps (`{ action, args, state }`, possibly partial)
-     * is a behaviour of the binding's model. Must be awaited.
+     * is a behaviour of the binding's spec, as `bisim validate` does. Must be awaited.
      */
     toBeBehaviorOf(
       this: Matchers<T>,

@@ -32,6 +32,7 @@ import { formulasOf } from '../types/typesOf.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { TypedDecoder } from './decodeByType.ts';
+import { settleConstants, type RunConstants } from './headerConstants.ts';
 import { cfgWithConstants, type LoadedModel } from './loadModel.ts';
 import type { TraceRules } from './tracePlan.ts';
 
@@ -146,7 +147,7 @@ function typesFor(model: LoadedModel, constants: Values): ModelTypes {
 }
 
 export class RunDecoder {
-  readonly constants: Values;
+  readonly #constants: RunConstants;
   readonly #decoder: TypedDecoder;
   readonly #untypedNames = new Set<string>();
   readonly #gapsByName = new Map<string, Gap>();
@@ -161,9 +162,19 @@ export class RunDecoder {
     this.#decoder = new TypedDecoder(model.modelValues, (text) =>
       (strings ??= stringsOf(model)).has(text),
     );
-    this.constants = this.#values(constants, { file, line: 1 }, (name) =>
+    const header = this.#values(constants, { file, line: 1 }, (name) =>
       typesFor(model, new Map()).constant(name),
     );
+    this.#constants = settleConstants(model, file, header);
+  }
+
+  /** The header's constants that replace the cfg's. */
+  get constants(): Values {
+    return this.#constants.values;
+  }
+
+  get conflict(): RunConstants['conflict'] {
+    return this.#constants.conflict;
   }
 
   get #types(): ModelTypes {
@@ -172,7 +183,7 @@ export class RunDecoder {
 
   get notes(): string[] {
     const note = 'strings of digits are read as integers where the spec has no strings';
-    return this.#decoder.hasUnquotedInteger ? [note] : [];
+    return [...this.#constants.notes, ...(this.#decoder.hasUnquotedInteger ? [note] : [])];
   }
 
   /** Notes that may explain a rejection of the run. */
@@ -185,7 +196,7 @@ export class RunDecoder {
   }
 
   get gaps(): Gap[] {
-    return [...this.#gapsByName.values()];
+    return [...this.#constants.gaps, ...this.#gapsByName.values()];
   }
 
   start(start: RecordedStart): RecordedStart {
@@ -259,20 +270,22 @@ export class RunDecoder {
   }
 }
 
+export interface DecodedRun extends MergedTrace, Pick<RunConstants, 'conflict'> {}
+
 export function decodeRun(
   model: LoadedModel,
   composed: TraceRules['composed'],
   trace: MergedTrace,
-): MergedTrace {
+): DecodedRun {
   const decoder = new RunDecoder(model, composed, trace);
   const starts = trace.starts.map((start) => decoder.start(start));
   const events = trace.events.map((event) => {
     noteRetained(1024);
     return decoder.event(event);
   });
-  const { constants } = decoder;
+  const { constants, conflict } = decoder;
   const rejectionNotes = [...(trace.rejectionNotes ?? []), ...decoder.rejectionNotes];
   const gaps = [...(trace.gaps ?? []), ...decoder.gaps];
   const notes = [...trace.notes, ...decoder.notes];
-  return { ...trace, constants, starts, events, notes, rejectionNotes, gaps };
+  return { ...trace, constants, conflict, starts, events, notes, rejectionNotes, gaps };
 }

@@ -45,7 +45,6 @@ import {
   type TracePlan,
 } from './tracePlan.ts';
 import {
-  boundedControlNote,
   silentLimitText,
   stepLimitText,
   TooManyOrders,
@@ -59,6 +58,8 @@ interface EngineValidatorOptions {
   readonly limits: TlcLimits;
   /** A search gives up after this many steps. */
   readonly stepsMax: number;
+  /** Makes the search for an order brief: it ends after this many steps without progress. */
+  readonly stallMax?: number | undefined;
   /** Set to false to skip the diagnosis of a rejected trace. */
   readonly explain?: boolean | undefined;
   /** Whether a rejection includes the steps that led to it (`prefix`), for a report to show. */
@@ -222,9 +223,11 @@ export class EngineValidator {
       events: trace.events,
       stepsMax: this.#options.stepsMax,
     };
+    const { stallMax } = this.#options;
     function* search(): Generator<void, OrderResult> {
       const starts = runModel.starts(recordedStartsOf(trace));
-      return yield* new OrderSearch({ ...problem, starts }).run();
+      const orders = new OrderSearch({ ...problem, starts });
+      return yield* stallMax === undefined ? orders.run() : orders.search({ stallMax });
     }
     return runYielding(search(), this.#limits);
   }
@@ -262,13 +265,11 @@ export class EngineValidator {
     const negativeControls = { rejected: 0, total: 0 };
     this.#deadline = performance.now() + this.#totalMs;
     for (const { originalIndex, trace } of corruptedCopies(batch, this.#options.plan)) {
-      const [original, result] = decided[originalIndex]!;
+      const [, result] = decided[originalIndex]!;
       const corrupted = await catchUndecided(this.#matchCorrupted(result.trace, trace.events));
       if (corrupted instanceof Error || corrupted.verdict === 'unknown') continue;
       negativeControls.total += 1;
       negativeControls.rejected += Number(corrupted.verdict === 'rejected');
-      if (corrupted.isBounded)
-        this.#decided.set(original, { ...result, controlNote: boundedControlNote });
     }
     if (negativeControls.total === 0) this.#decided.clear();
     return negativeControls;
@@ -276,12 +277,12 @@ export class EngineValidator {
 
   /**
    * A copy whose search does not end is replaced by one with a single event and, as a last resort,
-   * a single silent step (`isBounded`).
+   * a single silent step.
    */
   async #matchCorrupted(
     trace: PlannedTrace,
     events: readonly PlannedEvent[],
-  ): Promise<Pick<MatchResult, 'verdict'> & { readonly isBounded?: true }> {
+  ): Promise<MatchResult> {
     const { plan, stepsMax } = this.#options;
     const short = { stepsMax: Math.min(stepsMax, corruptedStepsMax) };
     const whole = await catchUndecided(this.#match(trace, events, short));
@@ -291,8 +292,7 @@ export class EngineValidator {
     if (!hasUnboundedSilentSteps(plan.rules)) return this.#match(trace, single, { stepsMax });
     const unbounded = await this.#match(trace, single, short);
     if (unbounded.verdict !== 'unknown') return unbounded;
-    const { verdict } = await this.#match(trace, single, { silentMax: 1 });
-    return { verdict, isBounded: true };
+    return this.#match(trace, single, { silentMax: 1 });
   }
 
   #runModelFor(

@@ -1,29 +1,25 @@
 // Matches traces against a stored state graph. This needs no Java, and follows the same rules as
 // matching by evaluating the spec. A silent action is one that may happen without being recorded.
 
-import { formatDisjunctCall } from '../../tla/spec/actions.ts';
-import { isSame, textOf } from '../../tla/engine/entry/values.ts';
+import { isSame } from '../../tla/engine/entry/values.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
 import { patternOf } from '../../project/recording/pattern.ts';
 import type { RecordedEvent, RecordedStart } from '../../project/recording/recording.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import type { GraphSystem } from '../../tla/transitions/graphSystem.ts';
-import type { Call, State } from '../../tla/transitions/transitionSystem.ts';
+import type { Call } from '../../tla/transitions/transitionSystem.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { comparisonOf, filterOf } from './matching.ts';
 import {
   matchTrace,
   runSync,
-  Stepper,
   type EventStep,
   type MatchResult,
   type TraceEvent,
 } from './matchTrace.ts';
-import { statedSilentMax } from './rejection.ts';
 import { recordedStarts } from './runModel.ts';
 import { namedSteps, type TraceRules } from './tracePlan.ts';
-import type { NamedArgument } from '../../tla/value/stepText.ts';
 
 /** One step of a trace, which may be only partly observed. */
 export interface ObservedStep {
@@ -79,20 +75,6 @@ export function stepsToRun(steps: readonly ObservedStep[]): Run {
   return { starts: [{ file, line: 1, values }], events: events.slice(1) };
 }
 
-export interface GraphRejection {
-  readonly summary: string;
-  /** Present if the step is enabled. Each is a variable whose value no outcome of the step has. */
-  readonly differences?:
-    | readonly { name: string; observed: string; allowed: string[] }[]
-    | undefined;
-  readonly lastMatched: { readonly step: number; readonly call: string } | undefined;
-  /** The number of states in which the model can be before the step, and the first of them. */
-  readonly stateCount: number;
-  readonly state: readonly NamedArgument[];
-  readonly allowedCalls: readonly string[];
-  readonly silentMax: number | undefined;
-}
-
 export class GraphMatch {
   readonly result: MatchResult;
   readonly #events: readonly TraceEvent[];
@@ -100,7 +82,7 @@ export class GraphMatch {
 
   constructor(
     private readonly system: GraphSystem,
-    private readonly run: Run,
+    run: Run,
     private readonly rules: TraceRules,
   ) {
     this.#events = run.events.map((event) => this.#eventOf(event));
@@ -147,66 +129,5 @@ export class GraphMatch {
         .filter(({ state }) => state.every((value, column) => isSame(value, to.state[column]!)))
         .map(({ edge }) => edge);
     });
-  }
-
-  /** Explains why a run from `stepsToRun` was rejected. */
-  rejection(): GraphRejection {
-    const { matched } = this.result;
-    const [last, event] = [this.run.events[matched - 1], this.run.events[matched]];
-    const states = event === undefined ? this.system.initial() : this.result.states;
-    const transitions = states.flatMap((state) => this.system.transitions(state));
-    const allowedCalls = new Set(
-      transitions.map((call) => formatDisjunctCall(call, [...call.args.values()].map(textOf))),
-    );
-    const { cause, differences } = this.#mismatch(event, states);
-    const [state] = states;
-    return {
-      summary: `step ${event?.line ?? 1} of the trace (${this.#formatEvent(event)}) is not a step of the model: ${cause}`,
-      differences,
-      lastMatched: last && { step: last.line, call: this.#formatEvent(last) },
-      stateCount: states.length,
-      state:
-        state?.map((value, i) => ({ name: this.system.variables[i]!, value: textOf(value) })) ?? [],
-      allowedCalls: [...allowedCalls],
-      silentMax: statedSilentMax(this.rules),
-    };
-  }
-
-  #mismatch(
-    recorded: RecordedEvent | undefined,
-    states: readonly State[],
-  ): Pick<GraphRejection, 'differences'> & { readonly cause: string } {
-    if (recorded === undefined) return { cause: 'it is not an initial state' };
-    const { system } = this;
-    const event = this.#events[this.result.matched]!;
-    const stepper = new Stepper(system, {
-      silent: this.#silentCalls,
-      silentMax: this.rules.silentMax,
-    });
-    const positions = stepper.advanceToLastStep(event, states);
-    const step = event.steps[positions[0]!.stepIndex]!;
-    const results = positions.flatMap(({ state }) => stepper.successorsOf(step, state));
-    if (results.length === 0 && typeof step === 'object') {
-      const { param, domain } = system.explain(states, step.call)?.argument ?? {};
-      const domainHint = domain === undefined ? '' : `, only for ${param} in ${textOf(domain)}`;
-      return { cause: `the model does not allow ${this.#formatEvent(recorded)} here${domainHint}` };
-    }
-    const differences = [...recorded.changed!].flatMap(([name, change]) => {
-      const column = system.variables.indexOf(name);
-      const values = [...new Set(results.map((state) => state[column]!))];
-      if (change.kind !== 'is' || values.some((value) => event.changes[column]!(value, value)))
-        return [];
-      const observed = textOf(system.valueOf(change.value));
-      return { name, observed, allowed: [...new Set(values.map(textOf))] };
-    });
-    const cause = `${this.#formatEvent(recorded)} reaches a different state in the model`;
-    return { cause, differences };
-  }
-
-  #formatEvent(event: RecordedEvent | undefined): string {
-    const args = [...(event?.args[0] ?? [])].map(
-      ([name, value]) => `${name} = ${textOf(this.system.valueOf(value))}`,
-    );
-    return event?.actions[0] ? formatDisjunctCall({ action: event.actions[0] }, args) : 'a step';
   }
 }

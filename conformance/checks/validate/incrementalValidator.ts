@@ -8,7 +8,6 @@ import type { Limits } from '../../tla/engine/entry/programs.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../../project/recording/recording.ts';
 import { joinRemarks, type Remarks } from '../../project/recording/remarks.ts';
-import { withSpecNames } from '../../project/recording/unreadFields.ts';
 import {
   ActionError,
   FailedAssertion,
@@ -39,7 +38,6 @@ import {
   type ValidateOutcome,
 } from './validateTraces.ts';
 import {
-  boundedControlNote,
   concludeValidation,
   describeSpecError,
   doubtGaps,
@@ -225,8 +223,6 @@ export class IncrementalValidator {
     );
     this.#negativeControls.rejected = Number(matches.length === 0);
     this.#negativeControls.total = 1;
-    if (stepper.isTruncated)
-      this.#gaps = [...this.#gaps, gap('bounded-control', boundedControlNote)];
   }
 
   #stopAtSilentLimit(event: RecordedEvent): void {
@@ -294,11 +290,14 @@ export class IncrementalValidator {
     const [name, events] = [this.#name, this.#eventCount];
     const rejection = this.#rejection && withSilentMax(this.#rejection, plan.rules);
     const rejectionNotes = rejection ? this.#decoder!.rejectionNotes : [];
-    const readGaps = withSpecNames(read.gaps ?? [], plan.spec.declarations.variables);
+    // Events are not kept, so the run cannot be checked again with other constants.
+    const conflict = rejection ? undefined : this.#decoder?.conflict;
     const remarks = joinRemarks([
-      { notes: [], ...read, gaps: readGaps },
+      { notes: [], ...read },
+      ...(this.#decoder?.notes ?? []),
       ...rejectionNotes,
       ...this.#gaps,
+      ...(conflict ? [conflict.gap] : []),
     ]);
     const hasEnded = this.#isChecking && unfinished === undefined;
     const next = 'For a verdict, validate the complete log without --follow.';

@@ -13,7 +13,8 @@ import { readItf } from '../../tla/graph/traces/itf.ts';
 import { readNdjsonTraces } from '../../tla/graph/traces/ndjsonTrace.ts';
 import { reserveHeap } from '../../base/limits/heapLimit.ts';
 import { requireFile } from '../../project/config/specFiles.ts';
-import { mergeRecordings, type MergedTrace } from '../../project/recording/mergeRecordings.ts';
+import { findJointRuns } from '../../project/recording/jointRuns.ts';
+import { groupRuns, mergeRuns, type MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import { emptyRecording, NoEventsError } from '../../project/recording/noEventsError.ts';
 import { omittedFileGaps } from '../../project/recording/omittedFiles.ts';
 import {
@@ -22,7 +23,7 @@ import {
   readRecording,
 } from '../../project/recording/readRecording.ts';
 import type { Recording } from '../../project/recording/recording.ts';
-import type { RepeatedLogs } from '../../project/recording/resentRecords.ts';
+import type { RepeatedLogs, ResentOptions } from '../../project/recording/resentRecords.ts';
 import { mappedStateRecording, stateRecording } from '../../project/recording/stateRecording.ts';
 import {
   assumedFormatText,
@@ -34,9 +35,17 @@ import { GraphError } from '../../tla/graph/graphError.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { readDecompressed } from '../../base/io/gzip.ts';
 import { decodeText } from '../../base/io/utf8.ts';
+import {
+  isResendingDoubt,
+  jointReading,
+  repeatedReading,
+  type OtherReading,
+} from './otherReadings.ts';
 
 export interface LoadedTraces {
   readonly traces: readonly MergedTrace[];
+  /** The other ways to read them, where the user has not said which is meant. */
+  readonly readings: readonly OtherReading[];
   /** A hash of everything that was read, for use in cache keys. */
   readonly key: string;
 }
@@ -46,8 +55,13 @@ export interface TraceDeclarations {
   /** Treats all files as one run. Default: false. */
   readonly merge?: boolean;
   /**
+   * Treats each file that names no run as a run of its own. Default: files that may be one run must
+   * also pass as one.
+   */
+  readonly separate?: boolean;
+  /**
    * Whether the lines of a process keep their order although their times overlap, for files whose
-   * header does not say. Default: they do if all its events last equally long and that order matches.
+   * header does not say. Default: a run that matches only in another order has a gap.
    */
   readonly sequential?: boolean;
   /** The format of all files. Default: what the start of each file suggests, or else its name. */
@@ -55,13 +69,13 @@ export interface TraceDeclarations {
   /** The tick of the clocks that wrote dates or OTLP, from 1. Default: inferred from each file. */
   readonly precisionNs?: number;
   /**
-   * What it means if a log record of OTLP has no id, and equals one of an earlier batch. Default: it
-   * was resent, unless a coarse clock could explain it.
+   * What it means if a log record of OTLP has no id, and equals one of an earlier batch. Default: the
+   * run must pass in both ways.
    */
   readonly repeatedLogs?: RepeatedLogs;
 }
 
-interface ReadTracesOptions extends TraceDeclarations {
+interface ReadTracesOptions extends TraceDeclarations, Pick<ResentOptions, 'doubtful'> {
   readonly modelValues: ReadonlySet<string>;
   /** The names of the spec's constants. */
   readonly constants?: readonly string[];
@@ -84,10 +98,46 @@ export async function readTraces(
   if (paths.length === 0) {
     throw new UsageError('no-traces', 'no trace is named', 'Name at least one recording.');
   }
-  const { from: baseDirectory = process.cwd(), merge = false } = options;
+  const { merge = false, separate = false } = options;
+  if (merge && separate) {
+    const message = 'the files cannot be both one run and separate runs';
+    throw new UsageError('merge', message, 'Pass either --merge or --separate.');
+  }
   const { sequential, format, precisionNs, repeatedLogs } = options;
-  const declared = JSON.stringify([merge, sequential, format, precisionNs, repeatedLogs]);
+  const declared = JSON.stringify([merge, separate, sequential, format, precisionNs, repeatedLogs]);
   const hash = createHash('sha256').update(declared);
+  const runs = await readRuns(paths, options, hash);
+  const joint = separate ? [] : findJointRuns(runs);
+  const traces = mergeRuns(runs);
+  const readings = joint.map((each) => jointReading(each, runs));
+  if (traces.some(({ gaps }) => gaps?.some(isResendingDoubt))) {
+    for (const doubtful of ['resent', 'distinct'] as const) {
+      const others = await readRuns(paths, { ...options, doubtful }, hash);
+      readings.push(...traces.flatMap((each, i) => repeatedReading(each, i, others[i]!, doubtful)));
+    }
+  }
+  const mayBePart = new Set(joint.flatMap(({ indexes }) => indexes));
+  return {
+    traces: traces.map(({ gaps = [], rejectionNotes = [], ...trace }, i) => ({
+      ...trace,
+      gaps: gaps.filter((each) => !isResendingDoubt(each)),
+      rejectionNotes: mayBePart.has(i) ? [...rejectionNotes, mergeHint] : rejectionNotes,
+    })),
+    readings,
+    key: hash.digest('hex'),
+  };
+}
+
+const mergeHint =
+  'each file is checked as a run of its own; if the files come from the nodes of one run, pass --merge';
+
+/** Returns the recordings of each run, and adds all that it reads to `hash`. */
+async function readRuns(
+  paths: readonly string[],
+  options: ReadTracesOptions,
+  hash: Hash,
+): Promise<Recording[][]> {
+  const { from: baseDirectory = process.cwd(), merge = false } = options;
   const mappingFile = mappingPath(options.map, baseDirectory);
   const recordings: Recording[] = [];
   const emptyFiles: NoEventsError[] = [];
@@ -111,7 +161,7 @@ export async function readTraces(
     hash.update(JSON.stringify(omitted));
     recordings[0] = { ...recordings[0]!, gaps: [...(recordings[0]!.gaps ?? []), ...omitted] };
   }
-  return { traces: mergeRecordings(recordings, { merge }), key: hash.digest('hex') };
+  return groupRuns(recordings, merge);
 }
 
 export function mappingPath(

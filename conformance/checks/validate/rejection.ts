@@ -14,7 +14,7 @@ import { argumentTexts, type ResolvedEvent, type TraceRules } from './tracePlan.
 
 export type { EventLocation, FalseGuard, NamedCall, Rejection, VariableDiff, ViolatedProperty };
 
-export const statedSilentMax = ({ silent, silentMax }: TraceRules): number | undefined =>
+const statedSilentMax = ({ silent, silentMax }: TraceRules): number | undefined =>
   silent.length > 0 && silentMax !== Infinity ? silentMax : undefined;
 
 export function withSilentMax(rejection: Rejection, rules: TraceRules): Rejection {

@@ -12,13 +12,11 @@
 import { sortByTime } from '../../project/recording/lanes.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import { hasUnboundedSilentSteps, TracePlan, type PlannedTrace } from './tracePlan.ts';
-import type { TraceResult } from './verdict.ts';
+import { isMatched, type TraceResult } from './verdict.ts';
 
 type Judge = (plan: TracePlan, traces: readonly PlannedTrace[]) => Promise<readonly TraceResult[]>;
 
 const fewSilentSteps = 2;
-
-const isMatched = ({ matched, trace }: TraceResult): boolean => matched === trace.events.length;
 
 export async function judgeWithSecondAttempts(
   plan: TracePlan,

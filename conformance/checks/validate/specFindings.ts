@@ -7,9 +7,6 @@ import { staticLints } from '../modelCheck/lint/staticLints.ts';
 import { boundsOf } from '../modelCheck/modelFindings.ts';
 import { ignoredSettingGaps } from '../../project/config/flagModel/ignoredSettingGaps.ts';
 import { citation, type Values } from '../../project/recording/recording.ts';
-import { canonicalText, ValueTable } from '../../tla/value/table.ts';
-import type { TlaValue } from '../../tla/value/value.ts';
-import { ValueError } from '../../tla/value/valueError.ts';
 import { gap, type Claim, type Findings, type Gap } from '../../base/verdict/findings.ts';
 import { cfgWithConstants } from './loadModel.ts';
 import type { CoverageCounter } from './traceCoverage.ts';
@@ -39,12 +36,10 @@ export function specFindings(input: SpecFindingsInput): Findings {
     claims: parts.flatMap(({ claims }) =>
       claims.map((each): Claim => ({ ...each, subject, scope: 'sampled' })),
     ),
-    gaps: [...parts.flatMap(({ gaps }) => gaps), ...valueGaps(input), ...constantGaps(input)].map(
-      (each) => ({
-        ...each,
-        subject,
-      }),
-    ),
+    gaps: [...parts.flatMap(({ gaps }) => gaps), ...valueGaps(input)].map((each) => ({
+      ...each,
+      subject,
+    })),
   };
 }
 
@@ -81,13 +76,23 @@ function propertyFindings({ target, plan, counter, options }: SpecFindingsInput)
   const flag = skip === true ? '--no-properties' : '--skip-property';
   const accepted =
     options.skipProperties === undefined ? 'skipped by the binding' : `requested with ${flag}`;
-  const next =
-    'Write it as a conjunction of []P and [][A]_v. If runs need not satisfy it, pass --skip-property NAME.';
+  const liveness = cfg.properties.filter(
+    (name) => !checked.has(name) && !unchecked.has(name) && !skipped.includes(name),
+  );
   return {
     claims: [...checked].map((name) => ({ kind: 'property', name, evidence: counter.events })),
     gaps: [
       ...[...unchecked].map((name) =>
-        gap('unchecked-property', `the temporal property ${name} is not checked`, { name, next }),
+        gap('unchecked-property', `the temporal property ${name} is not checked`, {
+          name,
+          next: `Write it as a conjunction of []P and [][A]_v. To leave it to bisim check, pass --skip-property ${name}.`,
+        }),
+      ),
+      ...liveness.map((name) =>
+        gap('unchecked-property', `the liveness property ${name} is not checked`, {
+          name,
+          accepted: 'no finite run can violate it',
+        }),
       ),
       ...skipped.map((name) => gap('skipped-property', `${name} is skipped`, { name, accepted })),
     ],
@@ -132,40 +137,6 @@ function actionFindings({ target: { binding }, plan, counter }: SpecFindingsInpu
   };
 }
 
-/** Sets of model values or numbers only bound a model, but strings name particular things. */
-function widensStrings(value: TlaValue, inCfg: TlaValue): boolean {
-  if (!(inCfg instanceof Set) || !(value instanceof Set || Array.isArray(value))) return false;
-  const elements = new Set<unknown>(value);
-  const isKept = (each: unknown): boolean => typeof each === 'string' && elements.has(each);
-  return inCfg.size > 0 && elements.size > inCfg.size && [...inCfg].every(isKept);
-}
-
-/** A header is expected to name a run's participants, but a limit there replaces the one under test. */
-function constantGaps({ target, plan, constants }: SpecFindingsInput): Gap[] {
-  const table = new ValueTable();
-  const gaps = new Map<string, Gap>();
-  // Such a binding describes a program whose runs have their own constants.
-  const isExpected = target.binding !== undefined && !('actions' in target.binding);
-  for (const [name, value] of constants.flatMap((each) => [...each])) {
-    const inCfg = plan.model.cfg.constants.findLast((each) => each.name === name);
-    if (inCfg?.kind !== '=' || gaps.has(name)) continue;
-    if (target.files.constantsFromTraces?.includes(name)) continue;
-    const isScalar = typeof value !== 'object';
-    if (!isScalar && isExpected) continue;
-    try {
-      const id = table.parse(inCfg.value);
-      if (isScalar ? id === table.intern(value) : !widensStrings(value, table.value(id))) continue;
-    } catch (error) {
-      if (!(error instanceof ValueError)) throw error;
-      if (!isScalar) continue;
-    }
-    const text = `a header sets ${name} to ${canonicalText(value)}, but the cfg to ${inCfg.value}`;
-    const accepted = 'the binding leaves the constants to its recordings';
-    gaps.set(name, gap('overridden-constant', text, { name, ...(isExpected && { accepted }) }));
-  }
-  return [...gaps.values()];
-}
-
 export function ignoredActionsOf(binding: ValidationTarget['binding']): readonly string[] {
   return (binding && 'ignored' in binding && binding.ignored) || [];
 }
@@ -179,8 +150,9 @@ function valueGaps({ target: { binding }, plan, counter }: SpecFindingsInput): G
     plan.spec.actions.some(({ params }) => params.length > 0);
   const omitted = hasValues && binding === undefined ? plan.hidden : [];
   const gaps = unrecorded.map(({ variable: name }) =>
-    gap('unrecorded-variable', `no event gives the value of ${name}`, {
+    gap('unrecorded-value', `no event gives the value of ${name}`, {
       name,
+      next: `Add its new value to each event that changes it, as in "changed": {"${name}": 1}.`,
       ...(omitted.includes(name) && { accepted: 'no recording names it, so it is inferred' }),
       ...(binding?.hidden?.includes(name) && { accepted: 'hidden by the binding' }),
     }),
@@ -188,23 +160,28 @@ function valueGaps({ target: { binding }, plan, counter }: SpecFindingsInput): G
   for (const name of counter.variablesKnownByElements()) {
     const text = `events give only some elements of ${name}, so a lost or extra one may go unnoticed`;
     const next = 'In some events, record its whole value, or its size as in {"#size": 3}.';
-    gaps.push(gap('unrecorded-variable', text, { name, next }));
+    gaps.push(gap('unrecorded-value', text, { name, next }));
   }
-  for (const [name, params] of counter.unrecordedArguments())
-    gaps.push(
-      gap('unrecorded-argument', `no event of ${name} gives ${params.join(', ')}`, { name }),
-    );
+  for (const [name, params] of counter.unrecordedArguments()) {
+    const text = `no event of ${name} gives ${params.join(', ')}`;
+    const next = `Add the argument to each event of that action, as in "args": {"${params[0]}": 1}.`;
+    gaps.push(gap('unrecorded-value', text, { name, next }));
+  }
   for (const { action: name, part, count, first } of counter.omissions()) {
     const { file, line } = first;
     const text = `an event of ${name} lacks ${part}, which others give, first at ${citation(first)}`;
-    gaps.push(gap('incomplete-event', text, { name, count, location: { file, line } }));
+    const next = 'Record it in every event. If nothing changed, write "changed": {}.';
+    gaps.push(gap('unrecorded-value', text, { name, next, count, location: { file, line } }));
   }
   const { unconstrainedEvents: count, firstUnconstrained: first } = counter;
   if (first !== undefined) {
     const text = `an event matches any step, first at ${citation(first)}`;
-    gaps.push(gap('unconstrained-event', text, { count }));
+    gaps.push(gap('unrecorded-value', text, { count }));
   }
-  if (counter.isConstant)
-    gaps.push(gap('constant-state', 'no event names an action or changes a recorded value'));
+  if (counter.isConstant) {
+    const text = 'no event names an action or changes a recorded value';
+    const next = `Record the program's current values after each step, or give each event an "action".`;
+    gaps.push(gap('nothing-checked', text, { next }));
+  }
   return gaps;
 }

@@ -58,7 +58,8 @@ function withoutUnrecordedChanges(
     const { event } = events.slice(0, index + 1).findLast(omitsChanges)!;
     const { file, line, actions } = event;
     const text = `${citation(event)}: ${actions.join(', ')} changes a recorded variable, but its event gives no new value`;
-    return gap('incomplete-event', text, { location: { file, line } });
+    const next = 'Give that event the new values, in "changed".';
+    return gap('unrecorded-value', text, { next, location: { file, line } });
   };
   return [{ events: events.map(asUnchanged), gapAt }];
 }

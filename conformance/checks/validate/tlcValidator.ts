@@ -20,7 +20,6 @@ import { propertyOf, type ViolatedProperty } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
 import {
   TooManyOrders,
-  boundedControlNote,
   describeSpecError,
   engineReason,
   silentLimitText,
@@ -65,12 +64,10 @@ export interface TraceProgress {
   readonly interruption: BatchProgress['interruption'];
   /** Whether the step limit cut off the silent steps before the trace had matched. */
   readonly isTruncated: boolean;
-  /** Whether it cut off those of the trace's corrupted copy. */
-  readonly isControlTruncated: boolean;
 }
 
 function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProgress | undefined {
-  for (const { batch, reached: batchProgress, corrupted } of runs) {
+  for (const { batch, reached: batchProgress } of runs) {
     const i = batch.indexOf(trace);
     if (i < 0) continue;
     const { matched, failures, interruption, truncated } = batchProgress;
@@ -82,9 +79,6 @@ function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProg
       violated: batchProgress.violated.get(i),
       interruption,
       isTruncated: truncated.has(i) && matched[i]! < trace.events.length,
-      isControlTruncated: corrupted.some(
-        ({ originalIndex }, k) => originalIndex === i && truncated.has(batch.length + k),
-      ),
     };
   }
   return undefined;
@@ -180,7 +174,6 @@ export class TlcValidator {
         ...interruptionResult,
         ...hinted,
         ...reason,
-        ...(progress.isControlTruncated && { controlNote: boundedControlNote }),
         matched: progress.matched,
         judgedBy: 'tlc',
       });

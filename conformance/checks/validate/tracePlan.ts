@@ -24,7 +24,7 @@ import {
   type Values,
 } from '../../project/recording/recording.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
-import { UnreadFields, withSpecNames } from '../../project/recording/unreadFields.ts';
+import { UnreadFields } from '../../project/recording/unreadFields.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { SpecBehaviour } from '../../tla/spec/declarations.ts';
 import type { RecordableAction } from '../../tla/spec/recordableActions.ts';
@@ -282,9 +282,9 @@ export class TracePlan {
     const hiddenOnlyHere = [...hidden].filter((name) => !this.#hidden.has(name)).join(', ');
     const hiddenText = `not compared, as this run never names it: ${hiddenOnlyHere}`;
     const remarks = joinRemarks([
-      { ...trace, gaps: withSpecNames(trace.gaps ?? [], this.#variables) },
+      trace,
       ...this.#unreadPicks(events).gaps(trace.name),
-      ...(hiddenOnlyHere === '' ? [] : [gap('unrecorded-variable', hiddenText)]),
+      ...(hiddenOnlyHere === '' ? [] : [gap('unrecorded-value', hiddenText)]),
     ]);
     return { trace: { ...trace, ...remarks }, start, snapshot, constants, events };
   }

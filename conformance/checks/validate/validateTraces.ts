@@ -14,7 +14,7 @@ import type { RecordedSpec } from '../../project/binding/recordedSpec.ts';
 import type { Allowance } from '../../tla/engine/entry/values.ts';
 import type { BoundModel } from '../../project/config/bindingFiles.ts';
 import { requireFile, type SpecFiles } from '../../project/config/specFiles.ts';
-import { reorderedLines } from '../../project/recording/lanes.ts';
+import { delayedLine } from '../../project/recording/lanes.ts';
 import { assumedPrecisionGaps } from '../../project/recording/precisionAudit.ts';
 import { joinRemarks, type Remarks } from '../../project/recording/remarks.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
@@ -31,10 +31,16 @@ import type { TlcLimits } from './batch.ts';
 import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
 import { ignoredSettingGaps } from '../../project/config/flagModel/ignoredSettingGaps.ts';
 import { requireOwnConstants } from './constantsOfTraces.ts';
-import { decodeRun } from './decodeRun.ts';
+import { decodeRun, type DecodedRun } from './decodeRun.ts';
 import { EngineValidator } from './engineValidator.ts';
 import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
-import { readTraces, type TraceDeclarations } from './readTraces.ts';
+import {
+  constantsReading,
+  decodedReading,
+  withOtherReadings,
+  type OtherReading,
+} from './otherReadings.ts';
+import { readTraces, type LoadedTraces, type TraceDeclarations } from './readTraces.ts';
 import { withSilentMax, type Rejection } from './rejection.ts';
 import { stepsMaxDefault } from './matchTrace.ts';
 import { commonBounds, ignoredActionsOf, specFindings } from './specFindings.ts';
@@ -49,6 +55,7 @@ import {
 import {
   concludeValidation,
   doubtGaps,
+  isMatched,
   specUsageError,
   traceFindings,
   vacuityOf,
@@ -79,7 +86,7 @@ export interface ValidateOptions extends TraceDeclarations {
   readonly keepRuns?: boolean;
   /** Invariants and properties of the cfg not to check, such as those that only bound the model; true for all. */
   readonly skipProperties?: boolean | readonly string[];
-  /** Which gaps make the verdict `unknown`. Default: only the fatal ones. */
+  /** Which gaps make the verdict `unknown`. Default: the fatal and the blocking ones. */
   readonly gaps?: GapPolicy;
   /** The base directory for relative paths in reports. */
   readonly from?: string;
@@ -146,7 +153,7 @@ export interface ValidateOutcome {
 }
 
 /** Part of the cache key. Change it whenever the meaning of a cached outcome changes. */
-const cacheFormatVersion = 'validate-outcome-11';
+const cacheFormatVersion = 'validate-outcome-12';
 const timeoutMsDefault = 600_000;
 /** Keeps this process and TLC together within 1 GB for 10,000 events. */
 const memoryMbDefault = 768;
@@ -208,6 +215,7 @@ const modelSourceOf = (
 ): Parameters<typeof loadModel>[0] => ({
   ...target.files,
   skipProperties: target.binding?.skipProperties,
+  runConstants: target.binding && 'records' in target.binding && target.binding.runConstants,
   ...options,
 });
 
@@ -236,6 +244,7 @@ export const limitsOf = (
 
 const optionNames = Object.keys({
   merge: true,
+  separate: true,
   sequential: true,
   format: true,
   precisionNs: true,
@@ -282,8 +291,16 @@ async function readAndValidate(
   // A binding's `lower` converts the program's own log files into recordings.
   const files =
     (await target.binding?.lower?.(resolveRecordingPaths(paths, options.from))) ?? paths;
+  return validateLoaded(target, model, await readTracesFor(model, files, options), options);
+}
+
+export function readTracesFor(
+  model: LoadedModel,
+  files: readonly string[],
+  options: ValidateOptions,
+): Promise<LoadedTraces> {
   const { constants, variables } = model.spec.declarations;
-  const loadedTraces = await readTraces(files, {
+  return readTraces(files, {
     ...options,
     constants,
     variables,
@@ -293,6 +310,15 @@ async function readAndValidate(
       return action && model.actions.withBoundNames(action).params;
     },
   });
+}
+
+/** Every entry point that has whole runs gets its verdict here. */
+export async function validateLoaded(
+  target: ValidationTarget,
+  model: LoadedModel,
+  loadedTraces: LoadedTraces,
+  options: ValidateOptions,
+): Promise<ValidateOutcome> {
   requireOwnConstants(loadedTraces.traces, target.files.constantsFromTraces);
   const rules = targetRules(target, model, loadedTraces.traces);
   const key = cacheKey([
@@ -310,18 +336,19 @@ async function readAndValidate(
     model.key,
     JSON.stringify([rules, ignoredActionsOf(target.binding), options.skipProperties]),
     `${target.files.name} ${target.binding === undefined}`,
-    JSON.stringify([target.files.constantsFromTraces, ignoredSettingGaps(target.files.cfg)]),
+    JSON.stringify([model.runConstants, ignoredSettingGaps(target.files.cfg)]),
     `${options.explain} ${options.keepRuns}`,
     loadedTraces.key,
   ]);
   const cached = (await options.cache?.getJson(key)) as ValidationFindings | undefined;
   if (cached !== undefined) return concludeValidation({ ...cached, cached: true }, options.gaps);
-  const found = await runValidators(
-    target,
-    new TracePlan(model, rules),
-    loadedTraces.traces.map((trace) => decodeRun(model, rules.composed, trace)),
-    options,
-  );
+  const decode = (trace: MergedTrace): DecodedRun => decodeRun(model, rules.composed, trace);
+  const runs = loadedTraces.traces.map(decode);
+  const readings = [
+    ...loadedTraces.readings.map((each) => decodedReading(each, decode)),
+    ...runs.flatMap(constantsReading),
+  ];
+  const found = await runValidators(target, new TracePlan(model, rules), runs, readings, options);
   const isInterrupted = options.signal?.aborted === true;
   const isFinished =
     !isInterrupted &&
@@ -351,7 +378,7 @@ export async function diagnoseRuns(
   try {
     const model = await loadTargetModel(target, settings);
     const plan = new TracePlan(model, targetRules(target, model, traces));
-    return (await runValidators(target, plan, traces, settings)).traces;
+    return (await runValidators(target, plan, traces, [], settings)).traces;
   } catch {
     return [];
   }
@@ -363,6 +390,18 @@ const resolveRecordingPaths = (paths: readonly string[], from = process.cwd()): 
     return requireFile(file, 'recording', 'Give a file that the program recorded.');
   });
 
+const validatorOptionsOf = (
+  target: ValidationTarget,
+  plan: TracePlan,
+  options: ValidateOptions,
+) => ({
+  ...options,
+  plan,
+  model: plan.model,
+  limits: limitsOf(target, options),
+  stepsMax: options.stepsMax ?? stepsMaxDefault,
+});
+
 /** Checks each trace with the engine, and with TLC if the engine cannot decide it. */
 async function judgeTraces(
   target: ValidationTarget,
@@ -370,13 +409,7 @@ async function judgeTraces(
   traces: readonly PlannedTrace[],
   options: ValidateOptions,
 ) {
-  const validatorOptions = {
-    ...options,
-    plan,
-    model: plan.model,
-    limits: limitsOf(target, options),
-    stepsMax: options.stepsMax ?? stepsMaxDefault,
-  };
+  const validatorOptions = validatorOptionsOf(target, plan, options);
   const engine = await new EngineValidator(validatorOptions).judge(traces);
   const undecidedTraces = traces.filter((trace) => !engine.decided.has(trace));
   const tlc = new TlcValidator({
@@ -391,21 +424,52 @@ async function judgeTraces(
   return { results, engine, tlc };
 }
 
+/**
+ * Checks one more reading of a run. A search that the engine gives up is left at that, unless the
+ * spec `needsTlc`: many files have too many orders for TLC as well.
+ */
+async function matchesRun(
+  target: ValidationTarget,
+  model: LoadedModel,
+  run: MergedTrace,
+  options: ValidateOptions,
+  { needsTlc, stallMax }: { readonly needsTlc: boolean; readonly stallMax: number | undefined },
+): Promise<boolean> {
+  const firstPlan = new TracePlan(model, targetRules(target, model, [run]));
+  const results = await judgeWithSecondAttempts(firstPlan, [run], async (plan, traces) => {
+    if (needsTlc) return (await judgeTraces(target, plan, traces, options)).results;
+    const engine = new EngineValidator({ ...validatorOptionsOf(target, plan, options), stallMax });
+    const { decided } = await engine.judge(traces);
+    return traces.map((trace) => decided.get(trace) ?? { trace, matched: -1 });
+  });
+  return results.every(isMatched);
+}
+
 async function runValidators(
   target: ValidationTarget,
   plan: TracePlan,
   recorded: readonly MergedTrace[],
+  readings: readonly OtherReading[],
   options: ValidateOptions,
 ): Promise<ValidationFindings> {
   const endMs = performance.now() + (options.timeoutMs ?? timeoutMsDefault);
   const attempts: Awaited<ReturnType<typeof judgeTraces>>[] = [];
-  const results = await judgeWithSecondAttempts(plan, recorded, async (reading, planned) => {
+  const laterOptions = (): ValidateOptions => {
     const timeoutMs = Math.max(1, Math.round(endMs - performance.now()));
-    const settings =
-      attempts.length === 0 ? options : { ...options, timeoutMs, explain: false, keepRuns: false };
+    return { ...options, timeoutMs, explain: false, keepRuns: false };
+  };
+  const first = await judgeWithSecondAttempts(plan, recorded, async (reading, planned) => {
+    const settings = attempts.length === 0 ? options : laterOptions();
     attempts.push(await judgeTraces(target, reading, planned, settings));
     return attempts.at(-1)!.results;
   });
+  const needsTlc = first.some(({ judgedBy }) => judgedBy === 'tlc');
+  // An interrupted validation still reports the rejections that it has found.
+  const results = options.signal?.aborted
+    ? first
+    : await withOtherReadings(first, readings, (run, stallMax) =>
+        matchesRun(target, plan.model, run, laterOptions(), { needsTlc, stallMax }),
+      );
   const tlcRuns = attempts.flatMap(({ tlc }) => tlc.runs);
   const specErrors = results.flatMap(({ specError }) => specError ?? []);
   // If another trace was rejected, report that rejection instead of throwing.
@@ -443,16 +507,14 @@ async function runValidators(
 
 /** A fatal gap among the result keeps the trace from being accepted even if all events match. */
 function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
-  const { trace: planned, matched, note, controlNote, rejection, undecidedReason } = result;
+  const { trace: planned, note, rejection, undecidedReason } = result;
   const { name, events, rejectionNotes = [], starts, doubts = [] } = planned.trace;
   const { gaps, ...remarks } = joinRemarks([
     planned.trace,
     ...(rejection ? rejectionNotes : []),
     ...snapshotGaps(starts),
     ...(note === undefined ? [] : [note]),
-    ...(controlNote === undefined ? [] : [gap('bounded-control', controlNote)]),
   ]);
-  const isMatched = matched === events.length;
   const isConstraining = planned.events.some((event) => constrainsSpec(plan, event));
   const doubtful = doubtGaps(name, {
     unfinished: [undecidedReason],
@@ -460,13 +522,14 @@ function remarksOn(plan: TracePlan, result: TraceResult): Required<Remarks> {
     vacuous: vacuityOf(name, events.length, isConstraining),
   });
   // No trace passes by default, whatever kept a validator from explaining its result.
-  if (!isMatched && rejection === undefined && doubtful.length === 0)
+  const isExplained = [...doubtful, ...(result.gaps ?? [])].some(({ isFatal }) => isFatal);
+  if (!isMatched(result) && rejection === undefined && !isExplained)
     doubtful.push(...doubtGaps(name, { unfinished: [`${name}: the search was stopped`] }));
-  const order = isMatched ? planned.events.map(({ event }) => event) : [];
-  const reordered = [...reorderedLines(order), ...assumedPrecisionGaps(order)];
+  const order = isMatched(result) ? planned.events.map(({ event }) => event) : [];
+  const ofTimes = [...delayedLine(order), ...assumedPrecisionGaps(order)];
   return {
     ...remarks,
-    gaps: [...doubtful, ...namedAfter(name, [...gaps, ...reordered, ...(result.gaps ?? [])])],
+    gaps: [...doubtful, ...namedAfter(name, [...gaps, ...ofTimes, ...(result.gaps ?? [])])],
   };
 }
 

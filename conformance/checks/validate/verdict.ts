@@ -27,8 +27,6 @@ export interface TraceResult {
   readonly matched: number;
   readonly judgedBy?: 'engine' | 'tlc';
   readonly note?: string;
-  /** Why the search of this trace's corrupted copy was not complete. */
-  readonly controlNote?: string;
   /** What the trace's acceptance relies on. */
   readonly gaps?: readonly Gap[];
   readonly rejection?: Rejection;
@@ -38,6 +36,9 @@ export interface TraceResult {
   /** Why the trace has no verdict, if the cause is an error in the spec. */
   readonly specError?: SpecFailure;
 }
+
+export const isMatched = ({ matched, trace }: TraceResult): boolean =>
+  matched === trace.events.length;
 
 /** An action that cannot be evaluated. `reason` is the engine's error, or the text of TLC's. */
 export function describeSpecError(
@@ -92,9 +93,6 @@ export class TooManyOrders extends LimitReached {
 /** `event` is the first one that the search did not match. */
 export const unmatchedText = (event: RecordedEvent, reason: string): string =>
   `${citation(event)}: no match was found, but the run is not rejected: ${reason}`;
-
-export const boundedControlNote =
-  'a copy of the run, corrupted to test this check, was rejected only for a bounded number of silent steps';
 
 /** The reasons why the trace cannot be accepted even if all of its events match. */
 export interface Doubts {

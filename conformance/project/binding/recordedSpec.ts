@@ -8,6 +8,11 @@ import type { Binding, SpecSetting } from './binding.ts';
 export interface RecordedSpec extends Pick<Binding<never>, SpecSetting> {
   /** Distinguishes this from a binding whose functions are missing by mistake. */
   readonly records: true;
+  /**
+   * The constants that each run's header may set, in place of the cfg; true for all of them. The
+   * program is then checked against its own values. Default: none.
+   */
+  readonly runConstants?: boolean | readonly string[];
 }
 
 /** Defines a {@link RecordedSpec}. Returns its argument unchanged and exists for type checking. */

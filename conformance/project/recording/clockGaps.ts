@@ -16,7 +16,8 @@ export function mixedClockGaps(columns: readonly Iterable<number>[], origin = 0)
   const ratio = pauseRatioMin[Math.min(early.count, late.count) > 2 ? 'severalCalls' : 'oneCall'];
   const text = 'some times are far from all others, as if from another clock or left at a default';
   const isSuspect = busy > 0 && late.from - early.to > ratio * busy;
-  return isSuspect ? [gap('mixed-clocks', text, { isNote: true })] : [];
+  const next = 'Record all times with one clock, in one unit.';
+  return isSuspect ? [gap('suspect-input', text, { next })] : [];
 }
 
 type Period = Record<'from' | 'to' | 'count', number>;

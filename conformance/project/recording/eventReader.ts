@@ -97,6 +97,8 @@ export const isCompleteJsonObject = (text: string): boolean => /^\s*\{/.test(tex
 export interface ReaderOptions extends DecodeOptions {
   /** The file's name in errors and reports. */
   readonly name: string;
+  /** The names of the spec's variables. */
+  readonly variables?: readonly string[];
   /** Whether the lines of a process keep their order if their times overlap, unless the header says. */
   readonly sequential?: boolean | undefined;
   /** The tick of the clocks that wrote dates or OTLP, if the user declares it. */
@@ -121,7 +123,7 @@ export class EventReader {
   /** Whether the previous event gave its clock, which is otherwise its position. */
   #hasWrittenClock = false;
   #count = 0;
-  protected readonly unreadFields = new UnreadFields();
+  protected readonly unreadFields: UnreadFields;
   readonly #notes: (string | Gap)[] = [];
   readonly #gapIds = new Set<GapId>();
   readonly #notedTopics = new Set<string>();
@@ -141,6 +143,7 @@ export class EventReader {
 
   constructor(options: ReaderOptions) {
     this.#options = options;
+    this.unreadFields = new UnreadFields(options.variables);
     this.isSequential = options.sequential;
     const { precisionNs: tickNs } = options;
     this.#declaredPrecision = tickNs === undefined ? undefined : { tickNs, isDeclared: true };
@@ -342,7 +345,7 @@ export class EventReader {
       const [problem, place] = [repeatedKeyText(repeated), `${this.#options.name}:${this.#line}`];
       if (this.fieldsReadIn(json).includes(repeated.field!))
         throw new UsageError('bad-trace', `${place}: ${problem}`, 'Give each key one value.');
-      this.addGapOnce('ignored-field', 'repeated', this.#line, `${problem}, which is not read`);
+      this.addGapOnce('suspect-input', 'repeated', this.#line, `${problem}, which is not read`);
     }
     return json;
   }
@@ -350,7 +353,7 @@ export class EventReader {
   #readHeader(json: Json): void {
     if (json['bisim'] === 'stopped') {
       const reason = String(json['reason']).slice(0, 300);
-      this.#addGap('truncated-recording', this.#line, `the recorder stopped here: ${reason}`);
+      this.#addGap('stopped-recorder', this.#line, `the recorder stopped here: ${reason}`);
       // Reaching `maxBytes` is the only intentional early stop.
       const isFull = json['full'] ?? releasedFullReason.test(reason);
       if (isFull !== true)
@@ -361,8 +364,9 @@ export class EventReader {
     if (json['version'] !== supportedVersion) {
       this.fail(`unsupported recording version ${jsonText(json['version'])}; expected version 1`);
     }
-    const { process, run, state, constants, clock, sequential } = json;
-    this.unreadFields.add(json, headerLineFields, ' (header)');
+    const { bisim: _bisim, version: _version, clock, ...fields } = json;
+    const { process, run, state, constants, sequential } = fields;
+    this.unreadFields.add(fields, headerFields, ' (header)');
     if (typeof clock === 'number') this.#startClock = clock;
     if (typeof process !== 'string') this.fail('the header names no process');
     if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is not a string');
@@ -384,7 +388,7 @@ export class EventReader {
     const text = 'the process restarted its recording here';
     if (state === undefined) return this.addNote(`${this.#options.name}:${this.#line}: ${text}`);
     this.#addGap('ignored-field', this.#line, `${text}; the state in this header is not checked`, {
-      next: 'Record the restart as an event, with the variables that it changed.',
+      next: 'Omit `state` after a restart. Record the restart as an event, with the variables that it changed.',
     });
   }
 
@@ -415,14 +419,15 @@ export class EventReader {
   #checkSpelling(json: Json): void {
     if (Object.keys(json).every((name) => eventFields.includes(name))) return;
     const { name, intendedField } = findMisspeltField(json) ?? {};
-    this.unreadFields.addAmongExtras(json, eventFields.concat(name ?? []));
+    this.unreadFields.add(json, eventFields.concat(name ?? []));
     if (name === undefined) return;
     if (!ambiguousAliases.includes(name.toLowerCase()))
       this.fail(`unknown field \`${name}\`: did you mean \`${intendedField}\`?`);
     const message = `${this.#options.name}: \`${name}\` is ignored; did you mean \`${intendedField}\`?`;
     if (this.#notedTopics.has(message)) return;
     this.#notedTopics.add(message);
-    this.#notes.push(gap('ignored-field', message));
+    const next = `Write \`${intendedField}\` in its place, or give it another name if it does not matter.`;
+    this.#notes.push(gap('ignored-field', message, { next }));
   }
 
   #readEvent(json: Json): void {
@@ -444,7 +449,9 @@ export class EventReader {
     this.#checkSpelling(json);
     const span = this.#parseSpan(json, process);
     if (this.#times.hasMixedZones)
-      this.addGapOnce('mixed-clocks', 'zones', this.#line, mixedZonesText);
+      this.addGapOnce('mixed-clocks', 'zones', this.#line, mixedZonesText, {
+        next: 'Give every date its zone.',
+      });
     const receivedClocks = this.#parseReceivedClocks(json, clock);
     // Bisim's recorders increment the clock by one, starting from the header's value. In files
     // without that value, a jump of the clock means nothing.
@@ -581,7 +588,8 @@ export class EventReader {
         `${name}: a partial change needs a path \`at\` and one of ${changeKinds.join(', ')}`,
       );
     }
-    this.unreadFields.add(json, partFields, ' (#change)');
+    for (const field of Object.keys(json))
+      if (!partFields.includes(field)) this.unreadFields.addSignificant(field, ' (#change)');
     const [changeKind] = presentKinds as [ChangeKind];
     const takesSet = changeKind === 'add' || changeKind === 'remove';
     const operand = json[changeKind];

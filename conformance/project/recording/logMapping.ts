@@ -1,5 +1,8 @@
 /** The contract between `bisim validate --map FILE` and the user's mapping module. */
 import { loadModule } from '../../base/userCode/loadModule.ts';
+import { isPlainObject } from '../../base/collections/isObject.ts';
+import { resemblesAny } from '../../base/text/closestName.ts';
+import { headerFields } from './eventReader.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import type { Change } from './change.ts';
@@ -72,11 +75,18 @@ export interface MappingModule {
   readonly otlp?: OtlpMapping | undefined;
   readonly header?: unknown;
   readonly end?: (() => MappedLine) | undefined;
-  /** The names of its other exports, one of which may be a misnamed `header` or `end`. */
+  /** The names of its other exports that may be a misnamed `header`, `end` or `otlp`. */
   readonly unreadExports?: readonly string[];
 }
 
 const interopExports = ['__esModule', 'module.exports'];
+
+/** `end` takes no argument, and `header` is an object with some of the fields of a header. */
+function mayBeMisnamed(name: string, value: unknown): boolean {
+  if (resemblesAny(name, ['header', 'end', 'otlp'])) return true;
+  if (typeof value === 'function') return value.length === 0;
+  return isPlainObject(value) && headerFields.some((field) => field in value);
+}
 
 /** Loads a new instance of the mapping, which shares no variables with earlier ones. */
 export async function loadMapping(path: string): Promise<MappingModule> {
@@ -95,7 +105,9 @@ export async function loadMapping(path: string): Promise<MappingModule> {
   for (const [name, value] of Object.entries({ end, otlp }))
     if (value !== undefined && typeof value !== 'function')
       throw new UsageError('mapping', `the export \`${name}\` of ${path} is not a function`, next);
-  const unreadExports = Object.keys(others).filter((name) => !interopExports.includes(name));
+  const unreadExports = Object.keys(others).filter(
+    (name) => !interopExports.includes(name) && mayBeMisnamed(name, others[name]),
+  );
   const functions = { map: typeof map === 'function' ? map : undefined, otlp, end };
   return { path, header, unreadExports, ...functions } as MappingModule;
 }

@@ -51,7 +51,9 @@ export class LogSample {
     const { line, value } = unread.find(({ place }) => readPlaces.has(place)) ?? {};
     if (line === undefined) return [];
     const text = `${file}:${line}: the line has the value ${value}, but its events do not`;
-    return [gap('unread-value', text, { location: { file, line } })];
+    const next =
+      'In the --map file, copy that value whole into the "args" or "changed" of its event.';
+    return [gap('suspect-input', text, { next, location: { file, line } })];
   }
 
   /** The first of these lines that differs from a mapped one only in values and case. */

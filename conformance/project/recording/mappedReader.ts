@@ -123,7 +123,8 @@ export class MappedReader extends EventReader {
     const [repeated] = isCompleteJsonObject(json) ? repeatedKeys(json) : [];
     if (repeated === undefined) return;
     const problem = `${repeatedKeyText(repeated)}; JSON.parse keeps only its last value`;
-    this.addGapOnce('ignored-field', 'repeated', this.#line, problem);
+    const next = 'Give each key one value.';
+    this.addGapOnce('ignored-field', 'repeated', this.#line, problem, { next });
   }
 
   /**
@@ -140,10 +141,11 @@ export class MappedReader extends EventReader {
     if (restored !== undefined) event[side] = { '#bigint': restored };
     else
       this.addGapOnce(
-        'rounded-time',
+        'coarse-times',
         'rounded',
         this.#line,
-        `the mapping's \`${side}\` is a number beyond 2^53, so the order of nearby events may be lost; return a bigint`,
+        `the mapping's \`${side}\` is a number beyond 2^53, so the order of nearby events may be lost`,
+        { next: 'In the --map file, return "begin" and "end" as bigints.' },
       );
   }
 
@@ -193,14 +195,17 @@ export class MappedReader extends EventReader {
       }),
     );
     const { gaps, ...remarks } = joinRemarks([recording, ...skipped, ...unmapped, ...unread]);
-    return { ...recording, ...remarks, gaps: [...gaps, ...this.#lossGaps()], isMapped: true };
+    return { ...recording, ...remarks, gaps: [...gaps, ...this.#lossGaps()] };
   }
 
   #lossGaps(): Gap[] {
     const skipped = this.#skipped.gaps(this.#file, this.#ending, this.#sample);
+    const next = 'In the --map file, give that field a value, or omit it.';
     const unset = [...this.#hadValue.keys()]
       .filter((name) => !this.#hadValue.get(name))
-      .map((name) => gap('ignored-field', `${this.#file}: \`${name}\` is always undefined`));
+      .map((name) =>
+        gap('unrecorded-value', `${this.#file}: \`${name}\` is always undefined`, { next }),
+      );
     return [...skipped, ...unset, ...this.#sample.unreadValueGaps(this.#file)];
   }
 

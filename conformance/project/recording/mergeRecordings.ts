@@ -22,7 +22,7 @@ import {
   type Values,
 } from './recording.ts';
 import { joinRemarks, type Remarks } from './remarks.ts';
-import { auditRun, separateRunGaps } from './runAudit.ts';
+import { auditRun, differentNameGaps } from './runAudit.ts';
 
 /** One run, with its events in the order in which they are checked. */
 export interface MergedTrace extends Remarks {
@@ -36,33 +36,21 @@ export interface MergedTrace extends Remarks {
   readonly doubts?: readonly string[];
 }
 
-/**
- * Merges the files of each `run` into one trace. A file without a run name is a trace of its own.
- * With `merge`, all files become a single trace.
- */
-export function mergeRecordings(
-  recordings: readonly Recording[],
-  options: { readonly merge: boolean },
-): MergedTrace[] {
-  const runs = groupBy(recordings, (each) => (options.merge ? 'all' : (each.run ?? each)));
-  const separateGaps = separateRunGaps([...runs.values()]);
-  return [...runs.values()].map((files, i) => {
+/** The files of each run. One without a run name is a run of its own, unless `merge` joins all. */
+export function groupRuns(recordings: readonly Recording[], merge: boolean): Recording[][] {
+  return [...groupBy(recordings, (each) => (merge ? 'all' : (each.run ?? each))).values()];
+}
+
+/** Merges the files of each run into one trace. */
+export function mergeRuns(runs: readonly (readonly Recording[])[]): MergedTrace[] {
+  return runs.map((files, i) => {
     const trace = mergeRun(files);
-    const added = [...auditRun(trace.name, files), ...(i === 0 ? separateGaps : [])];
-    const gaps = [...(trace.gaps ?? []), ...added];
-    if (runs.size === 1 || files[0]!.run !== undefined) return { ...trace, gaps };
-    // Logs of one run may also pass one by one, although they contradict each other.
-    const isLog = i === 0 && files[0]!.isMapped === true;
-    return isLog
-      ? { ...trace, gaps, notes: [...trace.notes, mergeHint] }
-      : { ...trace, gaps, rejectionNotes: [...(trace.rejectionNotes ?? []), mergeHint] };
+    const added = [...auditRun(trace.name, files), ...(i === 0 ? differentNameGaps(runs) : [])];
+    return { ...trace, gaps: [...(trace.gaps ?? []), ...added] };
   });
 }
 
-const mergeHint =
-  'each file is checked as a run of its own; if the files come from the nodes of one run, pass --merge';
-
-function mergeRun(recordings: readonly Recording[]): MergedTrace {
+export function mergeRun(recordings: readonly Recording[]): MergedTrace {
   const [first] = recordings;
   const events = recordings.flatMap((each) => each.events);
   const doubts = recordings.flatMap((each) => each.doubts ?? []);
@@ -106,8 +94,9 @@ function unknownSenders(recordings: readonly Recording[], events: readonly Recor
     for (const name of unrecorded) known.add(name);
     return unrecorded.map((name) =>
       gap(
-        'unordered-processes',
+        'coarse-times',
         `${file}:${line}: process ${name} has no recording, so its earlier events impose no order`,
+        { next: `Pass the recording of ${name} too.` },
       ),
     );
   });

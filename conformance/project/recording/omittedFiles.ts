@@ -44,7 +44,7 @@ export function omittedFileGaps(recordings: readonly Recording[], from: string):
     // Another file of a process that was given is a copy, or comes from an earlier run.
     if (ofRun.length === 0 || ofRun.some((each) => each.process === process)) return [];
     const text = `${file} records another process of the run ${ofRun[0]!.run}, but was not given`;
-    const next = 'Validate all files of a run together, or give each run its own name.';
-    return [gap('isolated-processes', text, { next, location: { file, line: 1 } })];
+    const next = `Pass ${file} too. If it is of another run, give each run its own name.`;
+    return [gap('separate-files', text, { next, location: { file, line: 1 } })];
   });
 }

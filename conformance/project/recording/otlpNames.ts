@@ -4,7 +4,7 @@
  */
 import type { MappedEvent } from './logMapping.ts';
 import type { OtlpRecord } from './otlp.ts';
-import { UnreadFields } from './unreadFields.ts';
+import type { UnreadFields } from './unreadFields.ts';
 
 /** The parameters of one of the spec's actions; undefined for any other name. */
 export type ParametersOf = (action: string) => readonly string[] | undefined;
@@ -13,12 +13,13 @@ const notesMax = 20;
 
 export class NameMapping {
   /** What the mapped records contain besides their arguments. */
-  readonly unread = new UnreadFields();
+  readonly unread: UnreadFields;
   readonly #parametersOf: ParametersOf | undefined;
   readonly #notes: Set<string>;
 
   /** Adds a remark to `notes` wherever it has to guess. */
-  constructor(parametersOf: ParametersOf | undefined, notes: Set<string>) {
+  constructor(parametersOf: ParametersOf | undefined, notes: Set<string>, unread: UnreadFields) {
+    this.unread = unread;
     this.#parametersOf = parametersOf;
     this.#notes = notes;
   }
@@ -41,7 +42,7 @@ export class NameMapping {
           `the attribute ${key} is read as ${parameter}; a mapping can choose another`,
         );
     }
-    this.#noteUnread(record, ['event.name', ...keyByParameter.values()]);
+    this.#noteUnread(record, ['event.name', ...parameters, ...keyByParameter.values()]);
     const args = [...keyByParameter].map(
       ([parameter, key]) => [parameter, attributes[key]!] as const,
     );
@@ -49,10 +50,10 @@ export class NameMapping {
   }
 
   #noteUnread({ name, attributes, events, isError }: OtlpRecord, readKeys: string[]): void {
-    this.unread.addAmongExtras(attributes, readKeys, ' (attribute)');
+    this.unread.add(attributes, readKeys, ' (attribute)');
     for (const event of events) this.unread.add({ [event.name]: 0 }, [], ' (span event)');
     // A call that failed may not have taken its step, which only a mapping can tell.
-    if (isError) this.unread.add({ status: 0 }, [], ` (an error, in a span ${name})`);
+    if (isError) this.unread.addSignificant('status', ` (an error, in a span ${name})`);
   }
 }
 

@@ -10,11 +10,12 @@ import type { LocatedRecord, OtlpRecord } from './otlp.ts';
 import type { OtlpBatch } from './otlpBatches.ts';
 import { NameMapping } from './otlpNames.ts';
 import { OtlpReader, type OtlpReaderOptions } from './otlpReader.ts';
+import { UnreadFields } from './unreadFields.ts';
 
 const namesShownMax = 5;
 const nameLengthMax = 60;
 const mappingAdvice =
-  'Pass --map FILE, with `export const otlp = ({ name, attributes }) => ({ action: …, args: … })`. See docs/bisim/reference/traces.md.';
+  'Pass --map FILE, with `export const otlp = ({ name, attributes }) => ({ action: …, args: … })`, which returns null for a record that is not a step. See docs/bisim/reference/traces.md.';
 
 /** Records that gave no event. */
 class OmittedRecords {
@@ -45,7 +46,8 @@ export class OtlpRecordReader extends OtlpReader {
   constructor(mapping: MappingModule | undefined, options: OtlpReaderOptions) {
     super(mapping ?? { path: '' }, options, { canSplitBatches: true });
     this.#userMapping = mapping?.otlp;
-    this.#nameMapping = new NameMapping(options.parametersOf, this.notes);
+    const unread = new UnreadFields(options.variables);
+    this.#nameMapping = new NameMapping(options.parametersOf, this.notes, unread);
   }
 
   protected override isOtherOutput(): boolean {

@@ -20,8 +20,10 @@ export class PrecisionAudit {
     const { precision } = span;
     if (precision === undefined || precision.isDeclared || !endsBefore(span, lastSpan)) return;
     const text = `${citation(event)}: this event was placed after ${citation(last)}, which begins after its end, because its times seem rounded down to ${precision.tickNs / 1e6} ms`;
+    const next =
+      "Pass the clock's resolution, as in --precision 1ms. If the times are exact, pass --precision 1ns.";
     const location = { file: event.file, line: event.line };
-    this.#gap ??= gap('assumed-precision', text, { location });
+    this.#gap ??= gap('coarse-times', text, { next, location });
   }
 
   get gaps(): Gap[] {

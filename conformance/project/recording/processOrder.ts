@@ -54,7 +54,8 @@ export function assignLanes(
     if (keepsOrder) assumed.add(isSequential ? 'declaredSequential' : 'margin');
     else if (count > 1 && haveOverlap(own)) assumed.add('concurrent');
     else if (isSequential === undefined) ordersWithinTick ||= haveOverlap(own);
-    const isUndeclared = count > 1 && isSequential === undefined;
+    // A process whose times contradict the order of its lines is not sequential.
+    const isUndeclared = count > 1 && isSequential === undefined && !findInversion(own);
     for (const [k, event] of own.entries()) {
       const ifConcurrent = { span: event.span, lane: laneCount + lanes[k]! };
       assigned[indexes[k]!] = {
@@ -73,6 +74,19 @@ export function assignLanes(
     notes: [...assumed].map((each) => `${subject} ${assumptions[each]}`),
     rejectionNotes: ordersWithinTick ? [withinTick] : [],
   };
+}
+
+/** Keeps the order of the lines in each process that may be sequential. */
+export function asSequential(events: readonly RecordedEvent[]): RecordedEvent[] {
+  const processes = groupBy(events, ({ file, process }) => `${file}\n${process}`);
+  const lines = [...processes.values()].flatMap((own) => {
+    if (!own[0]!.mayBeSequential) return own;
+    const sorted = own.toSorted((a, b) => a.clock - b.clock);
+    const spans = sequentialSpans(sorted);
+    const lane = sorted[0]!.lane!;
+    return sorted.map(({ ifConcurrent: _, ...event }, i) => ({ ...event, span: spans[i]!, lane }));
+  });
+  return lines.sort((a, b) => a.clock - b.clock);
 }
 
 /** Numbers the lanes of one process, so that no events in a lane overlap. */

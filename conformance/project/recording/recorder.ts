@@ -55,7 +55,7 @@ export interface RecorderOptions {
   readonly file: string;
   /** The name of this process. Recordings of one run are merged by clock, then by this name. */
   readonly process: string;
-  /** Recordings with the same run name are validated as one trace. */
+  /** Recordings with the same run name are validated as one trace, and those with different names apart. */
   readonly run?: string;
   readonly clock?: Clock;
   /**
@@ -66,7 +66,7 @@ export interface RecorderOptions {
   readonly batchBytes?: number;
   /** The initial values of the variables. Default: any initial state of the spec. */
   readonly state?: RecordedValues;
-  /** Constants that differ from the cfg in this run, such as the set of participants. */
+  /** The constants of this run, such as its set of participants. A limit of the cfg still holds. */
   readonly constants?: RecordedValues;
   /** Called once if recording stops early, and may throw into the program. Default: prints to stderr. */
   readonly onError?: (error: Error) => void;

@@ -1,8 +1,9 @@
 /**
- * Accounts for the lines that a mapping skips on purpose. Their gap is accepted, unless the
- * mapping may still hold events back, or one of the lines resembles a mapped one.
+ * Accounts for the lines that a mapping skips on purpose. They are unmapped instead if the mapping
+ * may still hold their events back. One that resembles a mapped line gets a note.
  */
 import { gap, type Gap, type GapDetails } from '../../base/verdict/findings.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
 import type { LogSample } from './logSample.ts';
 
 /** Bounds the memory for a long log. */
@@ -43,27 +44,26 @@ export class SkippedLines {
   }
 
   gaps(file: string, ending: Ending, sample: LogSample): Gap[] {
-    const at = (line: number, details: GapDetails): Gap[] => [
-      gap('skipped-lines', `${file}: a line gave no event, such as line ${line}`, {
+    const at = (id: GapId, line: number, details: GapDetails): Gap =>
+      gap(id, `${file}: a line gave no event, such as line ${line}`, {
         count: Math.max(1, this.count),
         location: { file, line },
         ...details,
-      }),
-    ];
+      });
     const next =
       'The mapping seems to hold events back. Return the rest from an exported function `end`.';
     if (this.#isOneLineBehind && this.#releasingLine !== undefined && ending !== 'events')
-      return at(this.#releasingLine, { next });
+      return [at('unmapped-lines', this.#releasingLine, { next })];
     const [first] = this.#lines;
     if (first === undefined) return [];
-    if (this.#holdsEvents && ending === 'missing') return at(first, { next });
+    if (this.#holdsEvents && ending === 'missing') return [at('unmapped-lines', first, { next })];
+    const skipped = at('skipped-lines', first, { accepted: 'skipped by the mapping' });
     // Held events that do not cite their lines make those lines seem skipped.
     const mayBeHeld = ending === 'events' && !this.#holdsEvents;
-    const lookalike = mayBeHeld ? undefined : sample.findLookalike(this.#lines);
-    if (lookalike === undefined) return at(first, { accepted: 'skipped by the mapping' });
-    return at(lookalike, {
-      next: 'It resembles a mapped line. Map it if it is a step.',
-      isNote: true,
-    });
+    const line = mayBeHeld ? undefined : sample.findLookalike(this.#lines);
+    if (line === undefined) return [skipped];
+    const text = `${file}:${line}: this line is skipped, but resembles a mapped one`;
+    const details = { next: 'Map it if it is a step.', location: { file, line } };
+    return [skipped, gap('suspect-input', text, details)];
   }
 }

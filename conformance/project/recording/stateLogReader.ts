@@ -13,12 +13,11 @@
  */
 import { isObject } from '../../base/collections/isObject.ts';
 import { EventReader, type ReaderOptions } from './eventReader.ts';
+import type { Recording } from './recording.ts';
 
 type Json = Record<string, unknown>;
 
 export interface StateLogOptions extends ReaderOptions {
-  /** The names of the spec's variables. */
-  readonly variables?: readonly string[];
   /** The names of the spec's constants. */
   readonly constants?: readonly string[];
 }
@@ -50,6 +49,10 @@ export class StateLogReader extends EventReader {
     this.#variables = variables;
     this.#significantFields = ['action', ...constants];
     this.#header = { bisim: 'trace', version: 1, process: name };
+  }
+
+  override recording(): Recording {
+    return { ...super.recording(), isOfStates: true };
   }
 
   protected override fieldsReadIn(json: Json): readonly string[] {
@@ -91,8 +94,8 @@ export class StateLogReader extends EventReader {
       const intended = lacking.find((each) => spellingOf(each) === spellingOf(name));
       if (intended !== undefined)
         this.fail(`unknown field \`${name}\`: did you mean \`${intended}\`?`, line);
-      if (this.#significantFields.includes(name)) this.unreadFields.add({ [name]: value }, []);
-      else this.unreadFields.addAmongExtras({ [name]: value }, this.#variables);
+      if (this.#significantFields.includes(name)) this.unreadFields.addSignificant(name);
+      else this.unreadFields.add({ [name]: value }, this.#variables);
     }
     if (lacking.length < this.#variables.length) return state;
     const more = lacking.length > variablesShownMax ? ', …' : '';
@@ -116,6 +119,6 @@ export class StateLogReader extends EventReader {
   #addOmission(name: string, line: number): void {
     const text = `this state lacks ${name}, which others give, so any value matches`;
     const next = 'Log every variable on every line, even if it is unchanged, empty or zero.';
-    this.addGapOnce('incomplete-event', `lacks ${name}`, line, text, { name, next });
+    this.addGapOnce('unrecorded-value', `lacks ${name}`, line, text, { name, next });
   }
 }

@@ -21,7 +21,7 @@ import {
 import { joinRemarks } from './remarks.ts';
 import { UnreadFields } from './unreadFields.ts';
 
-/** `declared` names the spec's constants, which the trace's `params` may override. */
+/** `declared` names the spec's constants, which the trace's `params` may give. */
 export function stateRecording(
   trace: NamedTrace,
   file: string,
@@ -56,7 +56,8 @@ export function stateRecording(
   const start = { ...placeOfState(file, 0), values: stateAt(0) };
   const constants = constantsOf(trace, declared);
   const remarks = joinRemarks(gapsOf(trace, file, constants));
-  return { file, process: file, run: undefined, constants, start, events, ...remarks };
+  const header = { file, process: file, run: undefined, constants, start };
+  return { ...header, events, isOfStates: true, ...remarks };
 }
 
 /**
@@ -88,6 +89,7 @@ export function mappedStateRecording(
   const hasSpareArgs = hasPicks(trace);
   return {
     ...recording,
+    isOfStates: true,
     events: recording.events.map((event) => ({ ...event, hasSpareArgs })),
     ...joinRemarks([recording, ...gapsOf(trace, recording.file, constants)]),
   };
@@ -123,7 +125,7 @@ function gapsOf({ loop, params }: NamedTrace, file: string, constants: Values): 
   const unreadFields = new UnreadFields();
   unreadFields.add(Object.fromEntries(params ?? []), [...constants.keys()], ' (params)');
   const next = 'Check liveness on the model, with bisim check.';
-  const loopGap = gap('ignored-field', `${file}: only its steps are checked, not its loop`, {
+  const loopGap = gap('unrecorded-value', `${file}: only its steps are checked, not its loop`, {
     next,
   });
   return [...(loop === undefined ? [] : [loopGap]), ...unreadFields.gaps(file)];

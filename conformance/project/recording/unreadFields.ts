@@ -1,56 +1,82 @@
 /**
- * Collects the names of the fields in a recording that the reader ignores, to report them to the
- * user. A misplaced or misspelt field would otherwise silently weaken the check.
+ * Collects the names of the fields in a recording that the reader ignores. Programs log fields of
+ * their own, such as a host, which only get a note. A field that resembles a field of the format or
+ * a variable is probably misplaced or misspelt, and would silently weaken the check.
  */
+import { isObject } from '../../base/collections/isObject.ts';
 import { resemblesAny } from '../../base/text/closestName.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 
 const namesMax = 50;
 const nameLengthMax = 60;
-const plainName = /^[\w.@-]{1,60}$/;
 
-export class UnreadFields {
-  readonly #names = new Set<string>();
-  /** By label, the fields that seem to be the program's own, such as a host or a request id. */
-  readonly #extras = new Map<string, string>();
+const labelOf = (name: string, where: string): string =>
+  `\`${JSON.stringify(name.slice(0, nameLengthMax)).slice(1, -1)}\`${where}`;
+
+/** Holds a bounded number of labels. */
+class Labels {
+  readonly #labels = new Set<string>();
   #hasMore = false;
 
-  /** `where` is printed after the name, for fields that are not at the top level of an event. */
-  add(json: object, known: readonly string[], where = ''): void {
-    for (const name of Object.keys(json)) {
-      if (known.includes(name)) continue;
-      const escaped = JSON.stringify(name.slice(0, nameLengthMax)).slice(1, -1);
-      const label = `\`${escaped}\`${where}`;
-      if (this.#names.size < namesMax) this.#names.add(label);
-      else this.#hasMore ||= !this.#names.has(label);
-    }
+  has(label: string): boolean {
+    return this.#labels.has(label);
   }
 
-  /** Like `add`, where programs log their own fields too. An object may hold state, so it is no extra. */
-  addAmongExtras(json: object, known: readonly string[], where = ''): void {
-    for (const [name, value] of Object.entries(json)) {
-      const label = `\`${name}\`${where}`;
-      if (known.includes(name) || this.#extras.has(label) || this.#names.has(label)) continue;
-      const isPlain = typeof value !== 'object' && plainName.test(name);
-      if (isPlain && this.#extras.size < namesMax && !resemblesAny(name, known))
-        this.#extras.set(label, name);
-      else this.add({ [name]: value }, known, where);
-    }
+  add(label: string): void {
+    if (this.#labels.size < namesMax) this.#labels.add(label);
+    else this.#hasMore ||= !this.#labels.has(label);
   }
 
-  gaps(file: string): Gap[] {
-    const notes = [...this.#extras].map(([label, name]) =>
-      gap('ignored-field', `${file}: the field ${label} was not read`, { name, isNote: true }),
-    );
-    const more = this.#hasMore ? ' and others' : '';
-    const text = `${file}: fields that were not read: ${[...this.#names].join(', ')}${more}`;
-    return this.#names.size === 0 ? notes : [gap('ignored-field', text), ...notes];
+  /** Empty if there are none. */
+  get text(): string {
+    return `${[...this.#labels].join(', ')}${this.#hasMore ? ' and others' : ''}`;
   }
 }
 
-/** An extra field that is named like a part of the spec holds a value that was not compared. */
-export function withSpecNames(gaps: readonly Gap[], names: readonly string[]): Gap[] {
-  const isOfSpec = ({ id, name = '' }: Gap): boolean =>
-    id === 'ignored-field' && resemblesAny(name, names);
-  return gaps.map((each) => (isOfSpec(each) ? { ...each, isNote: false } : each));
+export class UnreadFields {
+  readonly #variables: readonly string[];
+  readonly #significant = new Labels();
+  readonly #extras = new Labels();
+
+  constructor(variables: readonly string[] = []) {
+    this.#variables = variables;
+  }
+
+  /** `where` is printed after the name, for fields that are not at the top level of an event. */
+  add(json: object, known: readonly string[], where = ''): void {
+    for (const [name, value] of Object.entries(json)) {
+      if (known.includes(name)) continue;
+      const label = labelOf(name, where);
+      if (this.#significant.has(label)) continue;
+      const isSignificant =
+        this.#holdsVariable(value) ||
+        (!this.#extras.has(label) && resemblesAny(name, [...known, ...this.#variables]));
+      (isSignificant ? this.#significant : this.#extras).add(label);
+    }
+  }
+
+  /** Adds a field that matters to the verdict, whatever its name resembles. */
+  addSignificant(name: string, where = ''): void {
+    this.#significant.add(labelOf(name, where));
+  }
+
+  #holdsVariable(value: unknown): boolean {
+    return isObject(value) && this.#variables.some((name) => Object.hasOwn(value, name));
+  }
+
+  gaps(file: string): Gap[] {
+    const gaps: Gap[] = [];
+    if (this.#significant.text !== '') {
+      const text = `${file}: fields that were not read: ${this.#significant.text}`;
+      const next =
+        'Record each value under the name that Bisim reads, or rename the field if it does not matter.';
+      gaps.push(gap('ignored-field', text, { next }));
+    }
+    if (this.#extras.text !== '') {
+      const text = `${file}: fields that seem unrelated to the spec were not read: ${this.#extras.text}`;
+      const next = 'If one holds an argument or a variable, record it as such.';
+      gaps.push(gap('suspect-input', text, { next }));
+    }
+    return gaps;
+  }
 }

@@ -21,14 +21,12 @@ import {
   truncate,
   valueLines,
 } from '../../results/rejectionSummary.ts';
-import type { GraphRejection } from '../../checks/validate/graphTrace.ts';
 
 /** Returns the lines that show a place in the spec. */
 type Cite = (at: Place) => string[];
 const citeName: Cite = ({ file, line, column }) => [`${file}:${line}:${column}`];
 
 const callsMax = 12;
-const graphCallsMax = 20;
 const guardsMax = 3;
 
 const silentMaxLines = (silentMax: number | undefined): string[] =>
@@ -139,27 +137,6 @@ export function logRejectionLines(rejection: LogRejection): string[] {
     ...others.flatMap((each) => guardLines(each)),
     ...(falseGuards.length > guardsMax ? ['and more false guards (--json has them)'] : []),
   ].map(escapeControlCharacters);
-}
-
-export function graphRejectionLines(rejection: GraphRejection): string[] {
-  const { summary, differences, lastMatched, stateCount, state, allowedCalls } = rejection;
-  const omittedCount = allowedCalls.length - graphCallsMax;
-  const more = omittedCount > 0 ? ` and ${omittedCount} more` : '';
-  const last = lastMatched ? `step ${lastMatched.step}, ${lastMatched.call}` : 'the initial state';
-  return [
-    summary,
-    ...(differences?.length === 0 ? ['  no single step produces all of these values'] : []),
-    ...(differences ?? []).map(
-      ({ name, observed, allowed }) =>
-        `  ${name}: trace ${observed}, model ${allowed.join(' or ')}`,
-    ),
-    `last step that the model allows: ${last}`,
-    ...(stateCount === 1
-      ? state.map(({ name, value }) => `  ${name} = ${value}`)
-      : [`the model can be in ${stateCount} states there`]),
-    `the model allows there: ${allowedCalls.slice(0, graphCallsMax).join(', ') || 'nothing'}${more}`,
-    ...silentMaxLines(rejection.silentMax),
-  ];
 }
 
 export function coverageLines(coverage: ValidateReport['coverage']): string[] {

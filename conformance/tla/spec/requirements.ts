@@ -168,6 +168,14 @@ class RequirementCollector implements Requirements {
     return body && [body];
   }
 
+  /** True for `[]F` and `<>[]F`, whose negations are `<>~F` and `[]<>~F`. */
+  #hasLiveNegation(expression: XmlElement): boolean {
+    const name = this.syntax.operator(expression)?.name;
+    return name === '<>'
+      ? this.#hasLiveNegation(this.syntax.operands(expression)[0]!)
+      : name === '[]';
+  }
+
   /** True only if the form of the formula shows that no finite run violates it. */
   #isLiveness(expression: XmlElement, visitedOperatorIds: ReadonlySet<string>): boolean {
     const { syntax, cfg } = this;
@@ -187,6 +195,7 @@ class RequirementCollector implements Requirements {
     }
     const operands = syntax.operands(expression);
     if (name === '\\lor' || name === '$DisjList') return operands.some(isLive);
+    if (name === '\\lnot') return this.#hasLiveNegation(operands[0]!);
     if (name === '=>' || name === '$IfThenElse') return operands.slice(1).every(isLive);
     if (conjunctionOperators.has(name) || ['[]', '$BoundedForall', '$BoundedExists'].includes(name))
       return operands.every(isLive);

@@ -123,6 +123,7 @@ async function validateNamed(
   const options: ValidateOptions = {
     gaps: await readGapPolicy(...inputs.map((each) => dirname(resolve(cwd, each)))),
     merge,
+    separate: flags.separate === true,
     keepRuns: true,
     from: cwd,
     ...(flags.sequential !== undefined && { sequential: flags.sequential }),

@@ -65,8 +65,11 @@ const flags = {
     'Treat all files as one run, such as the logs of its nodes, regardless of their run fields',
     false,
   ),
+  separate: optionalToggle(
+    'Treat each file that names no run as a run of its own (default: files that may be one run must also pass as one)',
+  ),
   sequential: optionalToggle(
-    'Keep the order of a process’s lines although their times overlap (default: a run that needs them reordered has a gap)',
+    'Keep the order of a process’s lines although their times overlap (default: a run that needs them reordered is inconclusive)',
   ),
   format: choice(
     ['lines', 'otlp', 'itf', 'states'],
@@ -79,7 +82,7 @@ const flags = {
   ),
   repeatedLogs: choice(
     ['resent', 'distinct'],
-    'What an OTLP log record is if it has no id and equals one of an earlier batch (default: resent, unless a coarse clock could explain it)',
+    'What an OTLP log record is if it has no id and equals one of an earlier batch (default: the run must pass in both ways)',
   ),
   ...libraryFlags,
   timeout: timeoutFlag(),

@@ -18,10 +18,8 @@ import { afterTestPasses, requireAwait } from './requireAwait.ts';
 import { checkConformance, type ConformOptions } from './checkConformance.ts';
 import { locationOf, startTestProcess } from './remoteSuite.ts';
 import { unknownOptionGaps } from '../../project/binding/fields.ts';
-import { problemText } from '../../report/text/problemText.ts';
-import { GraphSystem } from '../../tla/transitions/graphSystem.ts';
-import { modelGraph } from './modelGraph.ts';
-import { stepFindings, traceFailure, traceSteps } from './traceSteps.ts';
+import { rejectionLines } from '../../report/text/rejectionText.ts';
+import { validateTrace } from './traceSteps.ts';
 import { codeOfValue, policyOf, type CodeLocation, type TestedCode } from './testedCode.ts';
 import { defaultTimeoutMs } from './planSuite.ts';
 import { testFile } from './testFile.ts';
@@ -66,25 +64,15 @@ async function toBeBehaviorOf(
   const location = locationOf(binding, testFile());
   const code =
     location === undefined ? codeOf(binding, 'toBeBehaviorOf') : await readDeclaration(location);
-  const { graph, facts, files, name, missing } = await modelGraph({
-    ...code,
-    model: options.model,
-  });
-  if (graph === undefined || facts === undefined) {
-    const failure = facts?.failure && problemText(facts.failure);
-    throw new ConformanceError(missing ?? failure ?? `${name} could not be explored`);
-  }
-  const system = new GraphSystem(graph, facts.parameterNames);
-  const steps = traceSteps(trace, system);
-  const negatedMessage = `the trace of ${steps.length} steps is a behaviour of ${name}, and should not be`;
-  const failure = await traceFailure(steps, system, { binding: code.binding, files });
-  if (failure === undefined && !this.isNot) {
-    const { claims, gaps } = stepFindings(steps, name);
+  const outcome = await validateTrace(trace, code, options.model);
+  const { rejection } = outcome.traces.find((each) => each.rejection) ?? {};
+  if (rejection !== undefined) return matcherResult(rejectionLines(rejection).join('\n'), '');
+  if (!this.isNot || outcome.traces.some(({ verdict }) => verdict === 'unknown')) {
     const unknownOptions = unknownOptionGaps('toBeBehaviorOf', options, ['model']);
-    const findings = { claims, gaps: [...gaps, ...unknownOptions] };
-    assertConcluded(`a trace of ${name}`, findings, await policyOf(code));
+    const findings = { claims: outcome.claims, gaps: [...outcome.gaps, ...unknownOptions] };
+    assertConcluded(`a trace of ${outcome.cfg}`, findings, await policyOf(code));
   }
-  return matcherResult(failure, negatedMessage);
+  return matcherResult(undefined, `the trace is a behaviour of ${outcome.cfg}, and should not be`);
 }
 
 /** The trace stays in this process, because a clone would lose its model values. */
@@ -128,9 +116,11 @@ function reportUnnamedAction(state: MatcherState, oracle: object, name: string):
   const test = state.task ?? oracle;
   if (testsWithUnnamedAction.has(test)) return;
   testsWithUnnamedAction.add(test);
+  const text = `a step matched ${name}, but any other action would have passed`;
+  const next = `Pass the name of the action, as in toBeStepOf(oracle, '${name}').`;
   concludeAfterTest(state, 'toBeStepOf', {
     claims: [{ kind: 'action', name, subject: 'toBeStepOf', evidence: 1, scope: 'sampled' }],
-    gaps: [gap('unnamed-action', `a step matched ${name}, but any other action would have passed`)],
+    gaps: [gap('unrecorded-value', text, { next })],
   });
 }
 

@@ -1,145 +1,122 @@
 /**
- * Implements the `toBeBehaviorOf` matcher, which accepts an array of steps, a `Trace`, or a trace
- * file (ITF or NDJSON).
+ * Validates the trace that `toBeBehaviorOf` receives: a file, an array of steps, or a `Trace`. Steps
+ * become the lines of a recording, so that they are read and judged as by `bisim validate`.
  */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { readItf, withoutStaleNames } from '../../tla/graph/traces/itf.ts';
-import { readNdjsonTrace } from '../../tla/graph/traces/ndjsonTrace.ts';
-import type { Trace } from '../../tla/graph/traces/simulation.ts';
-import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
-import type { BoundModel } from '../../project/config/bindingFiles.ts';
-import type { GraphSystem } from '../../tla/transitions/graphSystem.ts';
-import {
-  GraphMatch,
-  stepsToRun,
-  observedSteps,
-  type ObservedStep,
-} from '../../checks/validate/graphTrace.ts';
-import { stepsMaxDefault } from '../../checks/validate/matchTrace.ts';
-import { falseGuardLine } from '../../results/rejectionSummary.ts';
-import type { TraceRules } from '../../checks/validate/tracePlan.ts';
-import { diagnoseRuns, bindingRules } from '../../checks/validate/validateTraces.ts';
-import { sameValue } from '../../checks/linearize/interner.ts';
-import { gap, type Findings } from '../../base/verdict/findings.ts';
-import { ValueError } from '../../tla/value/valueError.ts';
+import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
-import { readText } from '../../base/io/utf8.ts';
-import { testFile } from './testFile.ts';
-import { graphRejectionLines } from '../../report/text/rejectionText.ts';
+import { observedSteps, type ObservedStep } from '../../checks/validate/graphTrace.ts';
+import type { LoadedModel } from '../../checks/validate/loadModel.ts';
+import type { LoadedTraces } from '../../checks/validate/readTraces.ts';
+import {
+  loadTargetModel,
+  readTracesFor,
+  validateLoaded,
+  type ValidateOutcome,
+  type ValidationTarget,
+} from '../../checks/validate/validateTraces.ts';
+import { negativeControlProblems } from '../../checks/validate/verdict.ts';
+import { actionNamesOf, modelFiles } from '../../project/config/bindingFiles.ts';
+import { projectRoot } from '../../project/config/specFiles.ts';
+import { encodeValue } from '../../project/recording/encodeValue.ts';
+import { EventReader } from '../../project/recording/eventReader.ts';
+import { mergeRun } from '../../project/recording/mergeRecordings.ts';
+import { joinRemarks } from '../../project/recording/remarks.ts';
+import { UnreadFields } from '../../project/recording/unreadFields.ts';
+import { withoutStaleNames } from '../../tla/graph/traces/itf.ts';
+import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
+import type { TestedCode } from './testedCode.ts';
 
-/** Why the steps are not a behaviour of the model; undefined if they are. */
-export async function traceFailure(
-  steps: readonly ObservedStep[],
-  system: GraphSystem,
-  target: Pick<BoundModel, 'binding' | 'files'>,
-): Promise<string | undefined> {
-  if (steps.length === 0) throw new ConformanceError('the trace has no steps: nothing was checked');
-  const rules = bindingRules(target.binding);
-  for (const [index, step] of steps.entries()) {
-    const problem = findInvalidContent(step, system, { stutter: [], ...rules.composed });
-    if (problem !== undefined)
-      throw new ConformanceError(`step ${index + 1} of the trace: ${problem}`);
-  }
-  const run = stepsToRun(steps);
-  const match = new GraphMatch(system, run, rules);
-  const { verdict, matched } = match.result;
-  if (verdict === 'accepted') return undefined;
-  if (verdict === 'unknown')
-    throw new ConformanceError(
-      `too many paths fit the trace to search in ${stepsMaxDefault} steps: give more arguments or variables, or use bisim validate --max-steps`,
-    );
-  // A state graph has no guards. If Java is available, evaluating the spec shows which guard is
-  // false.
-  const [diagnosis] = await diagnoseRuns(target, [
-    { ...run, events: run.events.slice(0, matched + 1) },
-  ]);
-  const guard = diagnosis?.matched === matched ? diagnosis.rejection?.falseGuard : undefined;
-  return [
-    ...graphRejectionLines(match.rejection()),
-    ...(guard === undefined ? [] : [falseGuardLine(guard)]),
-    ...(diagnosis?.verdict === 'accepted'
-      ? ['the spec allows this step, but the bounds of the model do not']
-      : []),
-  ].join('\n');
+/** A test file may check many traces against one model. */
+const models = new Map<string, Promise<LoadedModel>>();
+
+/** `cfg` replaces the binding's own model. The outcome has no policy on gaps yet. */
+export async function validateTrace(
+  input: unknown,
+  { binding, from, path }: TestedCode,
+  cfg: string | undefined,
+): Promise<ValidateOutcome> {
+  const files = await modelFiles(binding, { from: dirname(from), cfg }, projectRoot(dirname(path)));
+  const target = { binding, files: { ...files, bound: actionNamesOf(binding) } };
+  const model = await modelOf(target);
+  const parameterNames = Object.fromEntries(
+    model.spec.actions.map(({ name, params }) => [name, params]),
+  );
+  const loaded =
+    typeof input === 'string'
+      ? await readTracesFor(model, [findTraceFile(input, from)], {})
+      : readSteps(traceSteps(input, parameterNames), model);
+  const outcome = await validateLoaded(target, model, loaded, {});
+  const [problem] = negativeControlProblems(outcome);
+  if (problem !== undefined) throw new ConformanceError(problem.summary);
+  return outcome;
 }
 
-/** What the steps establish once they have matched the model. */
-export function stepFindings(steps: readonly ObservedStep[], subject: string): Findings {
-  const evidence = steps.filter(constrainsAnything).length;
-  const fields = new Set(steps.flatMap((step) => Object.keys(step)));
-  const gaps = [...fields]
-    .filter((name) => !['action', 'args', 'state'].includes(name))
-    .map((name) => gap('ignored-field', `the field ${name} of a step is not read`, { name }));
-  if (evidence < steps.length)
-    gaps.push(
-      gap('unconstrained-event', 'a step matches any step', { count: steps.length - evidence }),
-    );
-  if (steps.some(({ action, args = {} }) => action === undefined && Object.keys(args).length > 0))
-    gaps.push(
-      gap('ignored-field', 'arguments without an action are not compared', { name: 'args' }),
-    );
-  const isConstant = ({ action, state }: ObservedStep): boolean =>
-    action === undefined && sameValue(state, steps[0]!.state);
-  if (steps.length > 1 && steps.every(isConstant))
-    gaps.push(gap('constant-state', 'no step names an action or changes a value'));
-  return {
-    claims: [{ kind: 'trace', name: 'steps', subject, evidence, scope: 'exhaustive' }],
-    gaps,
-  };
+function modelOf(target: ValidationTarget): Promise<LoadedModel> {
+  const key = JSON.stringify([target.files, target.binding?.skipProperties]);
+  const model = models.get(key) ?? loadTargetModel(target, { cache: new Cache() });
+  models.set(key, model);
+  return model;
 }
 
-/**
- * Describes an unknown name or invalid value in a step. Such a mistake must be an error: it would
- * make any trace fail to match, so an assertion with `.not` would wrongly pass.
- */
-function findInvalidContent(
-  { action, args = {}, state = {} }: ObservedStep,
-  system: GraphSystem,
-  composed: TraceRules['composed'],
-): string | undefined {
-  const { variables, parameterNames } = system;
-  const unknown = Object.keys(state).filter((name) => !variables.includes(name));
-  if (unknown.length > 0)
-    return `the spec has no variable ${unknown.join(', ')}; it has ${variables.join(', ')}`;
-  if (action !== undefined) {
-    const isAction = Object.hasOwn(parameterNames, action);
-    if (!isAction && !Object.hasOwn(composed, action))
-      return `the spec has no action ${action}; it has ${Object.keys(parameterNames).join(', ')}`;
-    const params = (isAction ? [action] : composed[action]!).flatMap(
-      (each) => parameterNames[each],
-    );
-    const unknownParams = Object.keys(args).filter((name) => !params.includes(name));
-    if (unknownParams.length > 0) return `${action} has no parameter ${unknownParams.join(', ')}`;
-  }
-  try {
-    for (const value of [...Object.values(args), ...Object.values(state)]) system.valueOf(value);
-    return undefined;
-  } catch (error) {
-    if (error instanceof ValueError) return error.message;
-    throw error;
-  }
+function findTraceFile(path: string, testFile: string): string {
+  const file = [resolve(path), resolve(dirname(testFile), path)].find((each) => existsSync(each));
+  if (file === undefined) throw new ConformanceError(`trace file not found: ${path}`);
+  return file;
 }
 
-export function traceSteps(input: unknown, system: GraphSystem): readonly ObservedStep[] {
-  const { parameterNames } = system;
-  if (typeof input === 'string') return observedSteps(readTrace(input, system), parameterNames);
-  if (Array.isArray(input)) {
-    for (const [index, step] of (input as readonly unknown[]).entries()) {
-      const problem = invalidStepReason(step);
-      if (problem === undefined) continue;
-      throw new ConformanceError(
-        `element ${index} of the trace is not a valid { action, args, state }: ${problem}`,
-      );
-    }
-    const steps = input as readonly ObservedStep[];
-    if (steps.length === 0 || steps.some(constrainsAnything)) return steps;
-    throw new ConformanceError('the steps of the trace specify neither an action nor a variable');
-  }
+export function traceSteps(
+  input: unknown,
+  parameterNames: ParameterNames,
+): readonly ObservedStep[] {
+  if (Array.isArray(input)) return checkedSteps(input);
   const { states, variables } = (input ?? {}) as Partial<Trace>;
-  if (states !== undefined && variables !== undefined)
-    return observedSteps(withoutStaleNames(input as Trace), parameterNames);
-  throw new ConformanceError('expected a trace: an array of steps, a Trace object, or a file path');
+  if (states === undefined || variables === undefined)
+    throw new ConformanceError(
+      'expected a trace: an array of steps, a Trace object, or a file path',
+    );
+  return observedSteps(withoutStaleNames(input as Trace), parameterNames);
+}
+
+/** The number of a step is that of its line. A first step without an action is the initial state. */
+function readSteps(steps: readonly ObservedStep[], model: LoadedModel): LoadedTraces {
+  const name = 'steps';
+  const startsWithState = steps[0]!.action === undefined;
+  const state = startsWithState ? encodeValue(steps[0]!.state ?? {}, 'step 1') : undefined;
+  const header = JSON.stringify({ bisim: 'trace', version: 1, process: name, state });
+  const lines = [header, ...steps.map(lineOf).slice(startsWithState ? 1 : 0)];
+  const { variables } = model.spec.declarations;
+  const reader = new EventReader({ name, variables, modelValues: model.modelValues });
+  reader.restartLineNumbers(startsWithState ? 1 : 0);
+  reader.lines(lines);
+  reader.end();
+  const recording = reader.recording();
+  const unread = new UnreadFields(variables);
+  for (const step of steps) unread.add(step, ['action', 'args', 'state']);
+  const trace = mergeRun([{ ...recording, ...joinRemarks([recording, ...unread.gaps(name)]) }]);
+  return { traces: [trace], readings: [], key: cacheKey(lines) };
+}
+
+function lineOf({ action, args = {}, state }: ObservedStep, index: number): string {
+  const at = `step ${index + 1}`;
+  const changed = state && encodeValue(state, at);
+  return JSON.stringify({ action, args: encodeValue(args, at), changed, partial: true });
+}
+
+function checkedSteps(input: readonly unknown[]): readonly ObservedStep[] {
+  if (input.length === 0) throw new ConformanceError('the trace has no steps: nothing was checked');
+  for (const [index, step] of input.entries()) {
+    const problem = invalidStepReason(step);
+    if (problem === undefined) continue;
+    throw new ConformanceError(
+      `element ${index} of the trace is not a valid { action, args, state }: ${problem}`,
+    );
+  }
+  const steps = input as readonly ObservedStep[];
+  if (steps.some(constrainsAnything)) return steps;
+  throw new ConformanceError('the steps of the trace specify neither an action nor a variable');
 }
 
 const isRecordObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -165,16 +142,4 @@ function invalidStepReason(step: unknown): string | undefined {
   if (!isRecordObject(args) || !isRecordObject(state))
     return 'args and state must be objects keyed by name';
   return typeof action === 'string' ? undefined : 'its action is not a string';
-}
-
-function readTrace(path: string, { variables, parameterNames }: GraphSystem): NamedTrace {
-  const file = [resolve(path), resolve(dirname(testFile()), path)].find((candidate) =>
-    existsSync(candidate),
-  );
-  if (file === undefined) throw new ConformanceError(`trace file not found: ${path}`);
-  const text = readText(file, path);
-  const options = { file: path, variables, parameterNames };
-  return /\.(nd)?jsonl?$/.test(path) && !path.endsWith('.json')
-    ? readNdjsonTrace(text, options)
-    : readItf(text, options);
 }

@@ -16,6 +16,8 @@ export const recorded = defineRecordedSpec({
   spec: join(folder, 'RecordedGroup.tla'),
   model: join(folder, 'RecordedGroup.cfg'),
   libraries: [join(root, 'specs/membership'), join(root, 'specs/library')],
+  // The cfg has only placeholders.
+  runConstants: true,
   // The recording omits these variables. Among them, `made` is the set of calls that a leader has
   // appended, `lin` is the committed commands in order, `kept` is the durable commit index, and
   // `held` is the leases that a leader holds.

@@ -85,7 +85,7 @@ export function skippedEntry(stepper: LogStepper, matches: readonly Match[]): Ga
   if (skipped?.entry.line === undefined) return [];
   const text = `the spec accepts ${entryLocation(skipped.entry)} whatever it says`;
   const next = 'Name each kind of event that the spec may skip, and let it reject all others.';
-  return [gap('unconstrained-event', text, { next })];
+  return [gap('unrecorded-value', text, { next })];
 }
 
 /**

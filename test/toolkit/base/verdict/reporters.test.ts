@@ -62,13 +62,11 @@ describe.each([
 
 it('names the model of each abbreviated gap, and shows how to accept every open one', () => {
   const gaps = ['Small', 'Large', 'Timed'].flatMap((subject) =>
-    ['due', 'held'].map((name) =>
-      gap('unrecorded-variable', `${name} is hidden`, { name, subject }),
-    ),
+    ['due', 'held'].map((name) => gap('unrecorded-value', `${name} is hidden`, { name, subject })),
   );
   const text = briefConclusionText(conclude({ claims: [claim], gaps }, { strict: true }));
   expect(text).toContain('and 1 more of this kind: held in Timed');
-  expect(text).toMatch(/"unrecorded-variable:due": .*"unrecorded-variable:held": /);
+  expect(text).toMatch(/"unrecorded-value:due": .*"unrecorded-value:held": /);
 });
 
 it("lists a model's mutants in the same block as its properties", () => {

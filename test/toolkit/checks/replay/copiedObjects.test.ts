@@ -16,7 +16,6 @@ import { defineView } from '../../../../conformance/project/binding/view.ts';
 import { shortestPath } from '../../../../conformance/tla/graph/tour.ts';
 import { BehaviourRunner, traceOf } from '../../../../conformance/checks/replay/pure/behaviours.ts';
 import { readItf, writeItf } from '../../../../conformance/tla/graph/traces/itf.ts';
-import { GraphSystem } from '../../../../conformance/tla/transitions/graphSystem.ts';
 import { traceSteps } from '../../../../conformance/ui/vitest/traceSteps.ts';
 
 const graph = graphOf({
@@ -59,9 +58,8 @@ it('finds paths from the current initial states of a graph', () => {
 
 it('takes the steps of a trace from whichever of its fields was replaced', () => {
   const trace = readItf(writeItf(traceOf(graph, shortestPath(graph, 1)), options));
-  const system = new GraphSystem(graph, options.parameterNames);
   const actionWith = (fields: object): unknown =>
-    traceSteps({ ...trace, ...fields }, system)[1]?.action;
+    traceSteps({ ...trace, ...fields }, options.parameterNames)[1]?.action;
   expect(actionWith({})).toBe('Tick');
   expect(actionWith({ labels: [{ action: 'Tock', args: [] }] })).toBe('Tock');
   expect(actionWith({ named: [{ action: 'Tock', args: new Map() }] })).toBe('Tock');

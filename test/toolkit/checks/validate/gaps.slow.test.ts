@@ -91,14 +91,13 @@ describe.skipIf(!hasJava)('an accepted run', () => {
   const still = { changed: { holder: 'nobody' } };
   it.each<[string, Line[], string[]?]>([
     ['unchecked-action', [take]],
-    ['ignored-field', [{ ...take, holder: 'bob' }, release]],
-    ['unrecorded-argument', [{ action: 'Take', partial: true }, release]],
-    ['incomplete-event', [take, release, { ...take, args: {} }]],
-    ['incomplete-event', [take, release, take, { action: 'Release' }]],
-    ['incomplete-event', [take, { action: 'Release' }]],
-    ['incomplete-event', [take, { action: 'Release', changed: {}, partial: true }]],
+    ['unrecorded-value', [{ action: 'Take', partial: true }, release]],
+    ['unrecorded-value', [take, release, { ...take, args: {} }]],
+    ['unrecorded-value', [take, release, take, { action: 'Release' }]],
+    ['unrecorded-value', [take, { action: 'Release' }]],
+    ['unrecorded-value', [take, { action: 'Release', changed: {}, partial: true }]],
     [
-      'reordered-process',
+      'coarse-times',
       [
         { ...take, process: 'a', begin: 10, end: 11 },
         { ...release, process: 'a', begin: 40, end: 41 },
@@ -106,6 +105,17 @@ describe.skipIf(!hasJava)('an accepted run', () => {
         { ...release, process: 'b', begin: 30, end: 70 },
       ],
     ],
+    ['unrecorded-value', [take, {}, take]],
+    ['silent-action', [take, release, release], ['Take']],
+  ])('has the gap %s, which a strict policy refuses', async (id, lines, silent = []) => {
+    const outcome = await validate(run(...lines), { silent });
+    expect([outcome.exitCode, openGaps(outcome)]).toEqual([0, [id]]);
+    expect((await validate(run(...lines), { silent, gaps: { strict: true } })).exitCode).toBe(4);
+  });
+
+  it.each<[string, Line[]]>([
+    ['ignored-field', [{ ...take, holder: 'bob' }, release]],
+    ['ignored-field', [{ ...take, after: { holder: 'bob' } }, release]],
     [
       'mixed-clocks',
       [
@@ -113,13 +123,8 @@ describe.skipIf(!hasJava)('an accepted run', () => {
         { ...release, process: 'b', begin: 2e9 + 1, end: 2e12 + 1000 },
       ],
     ],
-    ['unconstrained-event', [take, {}, take]],
-    ['constant-state', [still, still]],
-    ['silent-action', [take, release, release], ['Take']],
-    [
-      'truncated-recording',
-      [take, release, { bisim: 'stopped', reason: 'the recording reached its limit of 9 bytes' }],
-    ],
+    ['nothing-checked', [still, still]],
+    ['stopped-recorder', [take, release, { bisim: 'stopped', reason: 'no room', full: true }]],
     [
       'reordered-process',
       [
@@ -127,14 +132,25 @@ describe.skipIf(!hasJava)('an accepted run', () => {
         { ...take, begin: 7, end: 18 },
       ],
     ],
-  ])('has the gap %s, which a strict policy refuses', async (id, lines, silent = []) => {
-    const outcome = await validate(run(...lines), { silent });
-    expect([outcome.exitCode, openGaps(outcome)]).toEqual([0, [id]]);
-    expect((await validate(run(...lines), { silent, gaps: { strict: true } })).exitCode).toBe(4);
+  ])('has the gap %s, which every policy refuses', async (id, lines) => {
+    const outcome = await validate(run(...lines));
+    expect(openGaps(outcome)).toEqual([id]);
+    expect(outcome.exitCode).toBe(4);
+  });
+
+  it('has no gap if its overlapping lines also match in their own order', async () => {
+    const idle = { action: 'stutter', begin: 1, end: 30 };
+    const files = run(idle, { ...take, begin: 2, end: 5 }, { ...release, begin: 6, end: 9 });
+    expect(openGaps(await validate(files))).toEqual([]);
+  });
+
+  it('has no gap if its times show that its lines are out of order', async () => {
+    const files = run({ ...release, begin: 6, end: 9 }, { ...take, begin: 2, end: 5 });
+    expect(openGaps(await validate(files))).toEqual([]);
   });
 
   it.each([
-    [undefined, 0],
+    [undefined, 4],
     [true, 1],
     [false, 0],
   ])(
@@ -179,14 +195,15 @@ Next == Step \\/ Tick \\/ \\E k \\in 1..61 : Open(k)
     },
   );
 
-  it.each([
-    [2, []],
-    [5, ['overridden-constant']],
-  ])('names the constant %d of its header as its bounds', async (Spare, expected) => {
-    const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
-    const outcome = await validate([file]);
-    expect([outcome.claims[0]!.bounds, openGaps(outcome)]).toEqual([`Spare = ${Spare}`, expected]);
-  });
+  it.each([2, 5])(
+    'names the constant of the cfg as its bounds if its header has %d',
+    async (Spare) => {
+      const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
+      const outcome = await validate([file]);
+      expect(outcome.claims[0]!.bounds).toBe('Spare = 2');
+      expect(openGaps(outcome)).toEqual([]);
+    },
+  );
 
   it.each([
     ['ann', []],
@@ -199,7 +216,7 @@ Next == Step \\/ Tick \\/ \\E k \\in 1..61 : Open(k)
 
   it.each([
     [1, []],
-    [0, ['unordered-processes']],
+    [0, ['coarse-times']],
   ])('has a gap only if no event has the clock %d that it heard', async (p0, expected) => {
     const files = [take, { ...release, clock: 2, heardFrom: { p0 } }].map((line, i) =>
       recordings.write(`p${i}`, [{ ...header, process: `p${i}` }, line]),
@@ -208,7 +225,7 @@ Next == Step \\/ Tick \\/ \\E k \\in 1..61 : Open(k)
   });
 
   it.each([
-    [['ann', 'eve'], ['overridden-constant']],
+    [['ann', 'eve'], ['beyond-graph']],
     [['ann'], []],
     [['bob', 'eve'], []],
   ])('with the set %j in its header has the gaps %j', async (Spare, expected) => {
@@ -224,7 +241,7 @@ Next == Step \\/ Tick \\/ \\E k \\in 1..61 : Open(k)
     write('west', 'tuesday');
     expect(openGaps(await validate(given))).toEqual([]);
     write('west', 'monday');
-    expect(openGaps(await validate(given))).toEqual(['isolated-processes']);
+    expect(openGaps(await validate(given))).toEqual(['separate-files']);
   });
 
   it('has a gap if a set is only compared with #has', async () => {
@@ -242,7 +259,7 @@ Next == Add
     const target = { files: await specFiles({ spec, from }) };
     const add = (s: unknown): Line => ({ action: 'Add', changed: { s } });
     for (const [last, expected] of [
-      [{ '#has': [1] }, ['unrecorded-variable']],
+      [{ '#has': [1] }, ['unrecorded-value']],
       [{ '#size': 1 }, []],
     ]) {
       const files = run(add({ '#has': [1] }), add(last));
@@ -255,8 +272,8 @@ Next == Add
     const { verdict, gaps } = await validate(files, { gaps: { strict: true } });
     expect([verdict, ...gaps.map(({ id }) => id)]).toEqual([
       'ok',
-      'ignored-field',
-      'unrecorded-variable',
+      'suspect-input',
+      'unrecorded-value',
     ]);
   });
 
@@ -264,12 +281,12 @@ Next == Add
     const files = [release, take].map((line, i) =>
       recordings.write(`p${i}`, [{ ...header, process: `p${i}` }, line]),
     );
-    expect(openGaps(await validate(files, { merge: true }))).toEqual(['unordered-processes']);
+    expect(openGaps(await validate(files, { merge: true }))).toEqual(['coarse-times']);
   });
 
   it.each<[string, Line[], boolean]>([
-    ['empty-recording', [], true],
-    ['isolated-processes', [take, release], false],
+    ['unrecorded-value', [], true],
+    ['suspect-input', [take, release], false],
   ])('has the gap %s because of its second file', async (id, lines, merge) => {
     const files = [[take, release], lines].map((events, i) =>
       recordings.write(`f${i}`, [{ ...header, process: `p${i}`, run: `r${i}` }, ...events]),
@@ -285,7 +302,7 @@ Next == Add
       writeFileSync(map, `export default (t, { line }) => line === 1 ? null : ${event};`);
       const { gaps } = await validate([log], { map });
       expect(gaps.map(({ id, accepted }) => [id, accepted === undefined])).toEqual([
-        ['skipped-lines', isHeld],
+        [isHeld ? 'unmapped-lines' : 'skipped-lines', isHeld],
       ]);
     }
   });
@@ -303,6 +320,7 @@ Next == Add
     ['undefined', '', ['unmapped-lines']],
     ['null', '', []],
     ['null', 'export const flush = () => [];', ['ignored-field']],
+    ['null', 'export const parse = (text) => text;', []],
   ])('of a log whose mapping skips with %s %s', async (skip, rest, expected) => {
     const log = recordings.write('log', [take, { noise: 1 }, release]);
     const map = recordings.path('map.mjs');

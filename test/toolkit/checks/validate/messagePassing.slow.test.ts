@@ -387,7 +387,13 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
     const picks = { n: { tag: 'Some', value: 'n1' }, node: { tag: 'Some', value: 'n9' } };
     expect(await validate({ 'mbt::actionTaken': 'Add', 'mbt::nondetPicks': picks })).toMatchObject({
       verdict: 'ok',
-      traces: [{ notes: ['itf: fields that were not read: `node` (pick of Add)'] }],
+      traces: [
+        {
+          notes: [
+            'itf: fields that seem unrelated to the spec were not read: `node` (pick of Add)',
+          ],
+        },
+      ],
     });
   });
 

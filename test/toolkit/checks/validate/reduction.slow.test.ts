@@ -17,7 +17,7 @@ import {
   type ValidateOutcome,
 } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { EventReader } from '../../../../conformance/project/recording/eventReader.ts';
-import { mergeRecordings } from '../../../../conformance/project/recording/mergeRecordings.ts';
+import { mergeRun } from '../../../../conformance/project/recording/mergeRecordings.ts';
 import { isLong, seedOfTier } from '../../../tier.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import {
@@ -46,7 +46,7 @@ function searchOf(
     reader.lines(recordingLines(log, i));
     return reader.recording();
   });
-  const [trace] = runModel.plan.plan(mergeRecordings(files, { merge: true }));
+  const [trace] = runModel.plan.plan([mergeRun(files)]);
   const lanes = trace && splitRecordings(trace);
   if (lanes === undefined) return undefined;
   const problem = { runModel, starts: runModel.starts([]), events: trace!.events, stepsMax };

@@ -236,7 +236,6 @@ describe.skipIf(!hasJava).each(Object.entries(validators))('%s', (name, validate
       { verdict: 'accepted', judgedBy },
       { verdict: 'unknown', matched: 1, judgedBy },
     ]);
-    expect(traces[0]!.notes.join()).toContain('was rejected only for a bounded');
     expect(outcomes.at(-1)!.verdict).toBe('unknown');
     expect(outcomes.at(-1)!.problems.join()).toMatch(/wrong:3: .* 2000 steps.* --max-steps/);
   });

@@ -11,6 +11,7 @@ import { readTraces } from '../../../../conformance/checks/validate/readTraces.t
 import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type { ValidateOutcome } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type { MergedTrace } from '../../../../conformance/project/recording/mergeRecordings.ts';
+import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings, type Line } from './voting.ts';
 
@@ -60,8 +61,7 @@ describe('a recording', () => {
       {
         events: { length: 2 },
         notes: [
-          'run: fields that were not read: `tags`, `params`',
-          'run: the field `state` was not read',
+          'run: fields that seem unrelated to the spec were not read: `state`, `tags`, `params`',
         ],
       },
     );
@@ -118,14 +118,16 @@ describe.skipIf(!hasJava)('a run whose events all match', () => {
     ['an invalid value', { holder: NaN }, 'unknown'],
     ['the configured size limit', { holder: 'x'.repeat(500) }, 'ok'],
   ])(
-    'has a verdict that depends on why its recorder stopped: %s',
+    'is inconclusive if its recorder stopped, unless it was full and that is accepted: %s',
     async (name, changed, verdict) => {
       const file = recordings.path(name);
       const recorder = createRecorder({ file, process: 'p', maxBytes: 500 });
       recorder.record('Take', { c: 'ann' }, { holder: 'ann' });
       recorder.record('Reset', {}, changed);
       expect(recorder.error).toBeDefined();
-      expect(await validateFile(file)).toMatchObject({ verdict, traces: [{ matched: 1 }] });
+      const outcome = await validateFile(file);
+      expect(outcome).toMatchObject({ verdict: 'unknown', traces: [{ matched: 1 }] });
+      expect(conclude(outcome, { accept: { 'stopped-recorder': 'a test' } }).verdict).toBe(verdict);
     },
   );
 

@@ -49,7 +49,7 @@ describe('times that a double would round', () => {
 
   it('cause a note if a mapping computed them', () => {
     const { notes } = read(['A'], (action) => ({ action, begin: 2 ** 60, end: 2 ** 61 }));
-    expect(notes).toEqual([expect.stringMatching(/^log:1: .* return a bigint$/)]);
+    expect(notes).toEqual([expect.stringMatching(/^log:1: .* beyond 2\^53/)]);
   });
 });
 

@@ -138,7 +138,7 @@ it('keeps lines with one date in order, and reports a field that is always undef
     events: [{ lane: 0 }, { lane: 0 }],
     gaps: [],
   });
-  expect((await read('{}', mapping)).gaps).toMatchObject([{ id: 'ignored-field' }]);
+  expect((await read('{}', mapping)).gaps).toMatchObject([{ id: 'unrecorded-value' }]);
 });
 
 it('does not join a restart to the events before a recorder failed', async () => {

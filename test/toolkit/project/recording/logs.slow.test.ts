@@ -70,12 +70,12 @@ describe('a mapping', () => {
     ['one of two records', '{"old":{"n":0},"new":{"n":1}}', 'JSON.parse(t).new.n', undefined],
   ])('that reads %s has a note only if it loses a value', async (_, log, value, line) => {
     const trace = await traceOf(log, reading(value, log.includes('total') ? 'total' : 'n'));
-    expect(openGapLines(trace)).toEqual(line ? [`unread-value ${line}`] : []);
+    expect(openGapLines(trace)).toEqual(line ? [`suspect-input ${line}`] : []);
   });
 
   it.each([
-    ['10:02 ann Took 1', ['skipped-lines 2']],
-    ['10:02 ann took -1', ['skipped-lines 2']],
+    ['10:02 ann Took 1', ['suspect-input 2']],
+    ['10:02 ann took -1', ['suspect-input 2']],
     ['10:02 ann pinged 1', []],
   ])('that skips "%s" has a note if it maps similar lines', async (text, expected) => {
     const mapping = String.raw`export default (t) => (/took \d/.test(t) ? { action: 'A' } : null)`;
@@ -84,7 +84,7 @@ describe('a mapping', () => {
 
   it.each([
     ['held', []],
-    ['[]', ['skipped-lines 3']],
+    ['[]', ['unmapped-lines 3']],
   ])('that is one line behind and ends with %s has the gaps %j', async (rest, expected) => {
     const trace = await traceOf(
       'A\nB\nC\n',
@@ -205,7 +205,8 @@ it('lists the fields of a recording that were not read', async () => {
   const lines = [{ bisim: 'trace', version: 1, process: 'p', State: {} }, event, event];
   const { notes } = await traceOf(lines.map((line) => JSON.stringify(line)).join('\n'));
   expect(notes).toEqual([
-    'log: fields that were not read: `State` (header), `chnged`, `Begin`, `a\\nb`, `path` (#change)',
+    'log: fields that were not read: `State` (header), `chnged`, `Begin`, `path` (#change)',
+    'log: fields that seem unrelated to the spec were not read: `a\\nb`',
   ]);
 });
 
@@ -243,6 +244,8 @@ it('reads the constants of the spec from the params of an ITF trace, and lists t
     });
   const { constants, notes } = await traceOf(itf({ '#set': ['a'] }));
   expect([...constants]).toEqual([['Acceptors', new Set(['a'])]]);
-  expect(notes).toEqual(['log: fields that were not read: `Other` (params)']);
+  expect(notes).toEqual([
+    'log: fields that seem unrelated to the spec were not read: `Other` (params)',
+  ]);
   expect((await traceOf(itf({ '#unserializable': 'Nat' }))).notes[0]).toContain('`Acceptors`');
 });

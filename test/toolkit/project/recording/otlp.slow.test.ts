@@ -24,7 +24,11 @@ async function read(text: string, mapping?: string): Promise<MergedTrace> {
   writeFileSync(join(project.root, 'o.json'), text);
   writeFileSync(join(project.root, 'map.mjs'), mapping ?? '');
   const map = mapping === undefined ? {} : { map: 'map.mjs' };
-  return (await readTraces(['o.json'], { ...options, from: project.root, ...map })).traces[0]!;
+  const loaded = await readTraces(['o.json'], { ...options, from: project.root, ...map });
+  const trace = loaded.traces[0]!;
+  // These are reported if another reading of the file does not match.
+  const doubts = new Set(loaded.readings.map(({ gap }) => gap));
+  return { ...trace, gaps: [...trace.gaps!, ...doubts] };
 }
 
 const time = (n: number): string => `${1_700_000_000_000_000_000n + BigInt(n)}`;
@@ -151,7 +155,7 @@ it('reports a file that only repeats another', async () => {
   const paths = ['first.json', 'second.json'];
   for (const path of paths) writeFileSync(join(project.root, path), JSON.stringify(logBatch([7])));
   const { traces } = await readTraces(paths, { ...options, from: project.root, merge: true });
-  expect(traces[0]!.gaps).toMatchObject([{ id: 'empty-recording' }]);
+  expect(traces[0]!.gaps).toMatchObject([{ id: 'unrecorded-value' }]);
 });
 
 const withEmpty = [{ key: 'n', value: { arrayValue: { values: [{}] } } }];

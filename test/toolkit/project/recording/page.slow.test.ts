@@ -3,7 +3,7 @@
  * validates their output, without a binding, against the spec that `bisim init` generates.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exampleFiles } from '../../lockExample.ts';
@@ -56,9 +56,11 @@ describe.each(languages)(
 
     it.skipIf(!hasJava || !isInstalled(program, version))(
       `writes a run that the spec allows, and one that it does not (needs ${program} and Java)`,
-      async () => {
+      async ({ onTestFinished }) => {
         const name = file.replace(/\..*/, '');
         const recording = `runs/${name}.ndjson`;
+        // The other writer has recorded a process of the same run.
+        onTestFinished(() => rmSync(join(project.root, recording)));
         const validate = ['validate', 'specs/Lock.tla', recording, '--json'];
         const jar = { TLA2TOOLS_JAR: (await testJar()).path };
         // Go's build cache then has the standard library from the other tests.

@@ -3,7 +3,6 @@ import { expect, it } from 'vitest';
 import { causesOf } from '../../../../conformance/project/recording/causes.ts';
 import { EventReader } from '../../../../conformance/project/recording/eventReader.ts';
 import { groupLanes } from '../../../../conformance/project/recording/lanes.ts';
-import { mergeRecordings } from '../../../../conformance/project/recording/mergeRecordings.ts';
 import type { Recording } from '../../../../conformance/project/recording/recording.ts';
 
 /** `times` has a begin and an end for each event, as in `1-5 2-6`. */
@@ -42,12 +41,4 @@ it('orders another process after the lines before one that has ended', () => {
 
 it('refuses a sequential process whose times contradict its lines', () => {
   expect(() => read('20-30 5-15', true)).toThrow('log:3: this event ended before log:2 began');
-});
-
-it('suggests --merge for the rejection of a file that was checked by itself', () => {
-  const files = [read('1-2'), read('3-4', undefined, 'other')];
-  const hints = (merge: boolean): unknown[] =>
-    mergeRecordings(files, { merge }).map(({ rejectionNotes }) => rejectionNotes?.join());
-  expect(hints(false)).toEqual(Array(2).fill(expect.stringContaining('--merge')));
-  expect(hints(true)).toEqual([undefined]);
 });

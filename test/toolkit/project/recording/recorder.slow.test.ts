@@ -21,7 +21,7 @@ import type { TlaValue } from '../../../../conformance/recorder.ts';
 import { decodeValue } from '../../../../conformance/project/recording/decodeValue.ts';
 import { encodeValue } from '../../../../conformance/project/recording/encodeValue.ts';
 import { EventReader } from '../../../../conformance/project/recording/eventReader.ts';
-import { mergeRecordings } from '../../../../conformance/project/recording/mergeRecordings.ts';
+import { groupRuns, mergeRuns } from '../../../../conformance/project/recording/mergeRecordings.ts';
 import { readRecording } from '../../../../conformance/project/recording/readRecording.ts';
 import type { Recording } from '../../../../conformance/project/recording/recording.ts';
 import { UsageError } from '../../../../conformance/base/errors/usageError.ts';
@@ -89,7 +89,7 @@ describe('createRecorder', () => {
     one.close();
     const files = [await read(recordings.path('two')), await read(recordings.path('one'))];
     const actionsOf = (order: readonly Recording[]): string[] =>
-      mergeRecordings(order, { merge: false }).flatMap(({ events }) =>
+      mergeRuns(groupRuns(order, false)).flatMap(({ events }) =>
         events.map(({ actions }) => actions.join()),
       );
     expect(actionsOf(files).slice(-3)).toEqual(['Send', 'Receive', 'Reply']);

@@ -32,7 +32,7 @@ describe('a log of states', () => {
   it('only notes a field of the program, but has a gap for an action or a constant', () => {
     expect(read({ ...first, time: 1.5, Burst: 2 }, { ...second, action: 'Take' }).gaps).toEqual([
       expect.objectContaining({ text: 'log: fields that were not read: `Burst`, `action`' }),
-      expect.objectContaining({ name: 'time', isNote: true }),
+      expect.objectContaining({ id: 'suspect-input', text: expect.stringContaining('`time`') }),
     ]);
   });
 
@@ -41,7 +41,7 @@ describe('a log of states', () => {
     [2, [first, { clock: 1 }]],
   ])('has a gap if line %i lacks a variable that another gives', (line, lines) => {
     expect(read(...lines).gaps).toMatchObject([
-      { id: 'incomplete-event', name: 'lastClient', location: { line } },
+      { id: 'unrecorded-value', name: 'lastClient', location: { line } },
     ]);
   });
 

@@ -354,13 +354,13 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
 
   it.each([
     ['set', []],
-    ['Set', ['unconstrained-event']],
+    ['Set', ['unrecorded-value']],
   ])('has a gap only if an OTHER arm skips the event %s', async (op, expected) => {
     const { exitCode, gaps = [] } = await check(
       'ACTION_CONSTRAINT Lenient VIEW View POSTCONDITION Accepted',
       `{"op": "set", "n": 1}\n{"op": "${op}", "n": 1}\n{"op": "set", "n": 2}\n`,
     );
-    const ids = gaps.map(({ id }) => id).filter((id) => id === 'unconstrained-event');
+    const ids = gaps.map(({ id }) => id).filter((id) => id === 'unrecorded-value');
     expect([exitCode, ids]).toEqual([0, expected]);
   });
 
@@ -372,7 +372,8 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
       'ACTION_CONSTRAINT Forgetful VIEW View POSTCONDITION Accepted',
       `{"op": "set", "n": 1}\n{"op": "set", "n": 2}\n{"op": "inc", "n": ${n}}\n`,
     );
-    expect([exitCode, gaps.some(({ id }) => id === 'ignored-field')]).toEqual([0, expected]);
+    expect(gaps.some(({ id }) => id === 'ignored-field')).toBe(expected);
+    expect(exitCode).toBe(expected ? 4 : 0);
   });
 
   it('converts numbers as TLC does, but does not pass with them', async () => {

@@ -89,5 +89,6 @@ export const failingFiles = {
   'pure.ts': pureBinding,
   'running.ts': runningBinding,
   'the adapter.js': adapter,
+  'recorded.mjs': `export default { ${commonBindingFields}, model: 'specs/Tank.cfg', records: true, runConstants: ['Max'] };`,
   'run.ndjson': recording.map((line) => `${JSON.stringify(line)}\n`).join(''),
 };

@@ -56,10 +56,11 @@ const cases: readonly FailureCase[] = [
     report: /<pre class="cause"[^<]*Tank\.tla:7:[^<]*level \+ n/,
   },
   {
-    command: 'validate specs/Tank.tla run.ndjson',
+    command: 'validate recorded.mjs run.ndjson',
     levels: [0, 1, 2, 3, 4],
     panelTexts: { State: 'level + n <= Max' },
-    report: /<h1>bisim validate Tank<.*class="cause"[^<]*level \+ n.*"number">3<.*"number">4</s,
+    report:
+      /<h1>bisim validate tank \(Tank\)<.*class="cause"[^<]*level \+ n.*"number">3<.*"number">4</s,
   },
   {
     command: 'prove specs/Tank.tla --invariant Inv',

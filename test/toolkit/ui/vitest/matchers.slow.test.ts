@@ -150,21 +150,17 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     const message = await failureMessageOf(
       expect(wrongTrace).toBeBehaviorOf(twoPhaseBinding, { model }),
     );
-    expect(message).toContain('step 4 of the trace (Obey(rm = "rm1")) is not a step of the model');
-    expect(message).toContain('last step that the model allows: step 3, Abort');
-    expect(message).toContain(
-      'trace [rm1 |-> "committed", rm2 |-> "prepared", rm3 |-> "working"], model [rm1 |-> "aborted", rm2 |-> "prepared", rm3 |-> "working"]',
-    );
-    expect(message).toMatch(/the model allows there: .*Obey\("rm3"\)/);
+    expect(message).toContain('steps:4: Obey(rm = "rm1") is not a step of the spec');
+    expect(message).toContain('last matched: steps:3 Abort');
+    expect(message).toContain('rmState.rm1: "committed", expected "aborted"');
+    expect(message).toMatch(/enabled there: .*Obey\(rm = "rm3"\)/);
   });
 
   it('names the false guard, as validate does', async () => {
     const message = await failureMessageOf(
       expect([{ action: 'Commit' }]).toBeBehaviorOf(twoPhaseBinding, { model }),
     );
-    expect(message).toMatch(
-      /the guard that is false there: votes = RMs \(TwoPhase\.tla, line \d+\)/,
-    );
+    expect(message).toMatch(/false guard of Commit: votes = RMs\s+TwoPhase\.tla:\d+/);
   });
 
   it('names the arguments for which a refused action is enabled', async () => {
@@ -172,7 +168,23 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     const message = await failureMessageOf(
       expect(preparesTwice).toBeBehaviorOf(twoPhaseBinding, { model }),
     );
-    expect(message).toContain('here, only for rm in {"rm1", "rm3"}');
+    expect(message).toContain('would fit: Prepare(rm = "rm1"), Prepare(rm = "rm3")');
+  });
+
+  it('reads an array as a set, unless it repeats an element, as validate does', async () => {
+    const withVotes = (...votes: string[]): object[] => [
+      steps[0]!,
+      { action: 'ReadVote', state: { votes } },
+    ];
+    await expect(withVotes('rm2')).toBeBehaviorOf(twoPhaseBinding, { model });
+    const twice = expect(withVotes('rm2', 'rm2')).toBeBehaviorOf(twoPhaseBinding, { model });
+    expect(await failureMessageOf(twice)).toContain('[repeated-element]');
+  });
+
+  it('is inconclusive if a variable is given outside `state`', async () => {
+    const misplaced = [{ action: 'Abort', decision: 'commit' }];
+    const assertion = expect(misplaced).toBeBehaviorOf(twoPhaseBinding, { model });
+    expect(await failureMessageOf(assertion)).toContain('[ignored-field]');
   });
 
   it('accepts a stuttering step, as validate does', async () => {
@@ -185,17 +197,17 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
       await failureMessageOf(
         expect([{ action: 'Commit' }]).toBeBehaviorOf(twoPhaseBinding, { model }),
       ),
-    ).toContain('the model does not allow Commit here');
+    ).toContain('Commit is not a step of the spec');
     expect(
       await failureMessageOf(
         expect([{ action: 'Comit' }]).toBeBehaviorOf(twoPhaseBinding, { model }),
       ),
-    ).toContain('the spec has no action Comit; it has Prepare');
+    ).toContain('Comit is not an action of the spec');
     expect(
       await failureMessageOf(
         expect([{ state: { vote: 1 } }]).toBeBehaviorOf(twoPhaseBinding, { model }),
       ),
-    ).toContain('the spec has no variable vote');
+    ).toContain('vote is not a variable of the spec');
   });
 
   it.each([
@@ -205,7 +217,7 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     [[{ action: 'Abort', changed: { decision: 'commit' } }], 'it has `changed`'],
     [[{ action: 'Abort', state: new Map([['decision', 'commit']]) }], 'objects keyed by name'],
     [[{ args: { rm: 'rm9' } }], 'neither an action nor a variable'],
-    [[{ action: 'Comit' }], 'the spec has no action Comit'],
+    [[{ action: 'Comit' }], 'Comit is not an action of the spec'],
   ])('throws for %j, even when negated', async (trace, expectedMessage) => {
     expect(
       await failureMessageOf(expect(trace).toBeBehaviorOf(twoPhaseBinding, { model })),
@@ -295,7 +307,7 @@ describe.skipIf(!hasJava)('trace files', () => {
     await expect(file).toBeBehaviorOf(twoPhaseBinding, { model });
     write(start, { ...abort, decision: 'commit' });
     const message = await failureMessageOf(expect(file).toBeBehaviorOf(twoPhaseBinding, { model }));
-    expect(message).toContain('decision: trace "commit", model "abort"');
+    expect(message).toMatch(/decision differs\s+recorded: "commit"\s+the spec: "abort"/);
   });
 
   it('are each replayed on the code as a separate check', { tags: 'full' }, async () => {

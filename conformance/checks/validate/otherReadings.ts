@@ -1,0 +1,161 @@
+/**
+ * Some inputs can be read in two ways, and the user has not said which is meant: files as one run
+ * or as several, a constant as the header or as the cfg gives it, a record as resent or as new, and
+ * overlapping lines as concurrent or as sequential. Such an input is checked in both ways.
+ *
+ * Invariants:
+ * - A run passes without a gap only if it matches under each of its readings.
+ * - A run is rejected only if no equally likely reading matches.
+ */
+import { UsageError } from '../../base/errors/usageError.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { reorderedLines, sortByTime } from '../../project/recording/lanes.ts';
+import type { JointRuns } from '../../project/recording/jointRuns.ts';
+import { mergeRun, mergeRuns, type MergedTrace } from '../../project/recording/mergeRecordings.ts';
+import { asSequential } from '../../project/recording/processOrder.ts';
+import type { Recording } from '../../project/recording/recording.ts';
+import type { RepeatedLogs } from '../../project/recording/resentRecords.ts';
+import { rejectionLine } from '../../results/rejectionSummary.ts';
+import type { DecodedRun } from './decodeRun.ts';
+import { isMatched, type TraceResult } from './verdict.ts';
+
+export interface OtherReading {
+  /** The positions of the runs that it reads differently. */
+  readonly indexes: readonly number[];
+  /** Returns the run that they then are, or undefined if that is unknown. */
+  readonly read: () => MergedTrace | undefined;
+  /** What to report if they match, and that run does not. */
+  readonly gap: Gap;
+  /** Completes "the run passes if …". Present if this reading is as likely as the first. */
+  readonly condition?: string;
+  /** Ends its search for an order after this many steps without progress. Default: a full search. */
+  readonly stallMax?: number;
+}
+
+type Matches = (run: MergedTrace, stallMax: number | undefined) => Promise<boolean>;
+
+/**
+ * Independent runs without times have countless orders, and a full search would take minutes to
+ * give up. A search for one run is short, since --merge can still ask for the full one.
+ */
+const jointStallMax = 20_000;
+
+export async function withOtherReadings(
+  first: readonly TraceResult[],
+  readings: readonly OtherReading[],
+  matches: Matches,
+): Promise<readonly TraceResult[]> {
+  const results = [...first];
+  for (const reading of [...readings, ...first.flatMap(sequentialReading)]) {
+    const { indexes, condition } = reading;
+    const rejected = indexes.filter((i) => results[i]!.rejection !== undefined);
+    if (indexes.every((i) => isMatched(results[i]!))) {
+      if (await isReadingMatched(reading, matches)) continue;
+      results[indexes[0]!] = withGap(results[indexes[0]!]!, reading.gap);
+    } else if (rejected.length > 0 && condition !== undefined) {
+      if (!(await isReadingMatched(reading, matches))) continue;
+      for (const i of rejected) results[i] = undecided(results[i]!, condition, reading.gap.next);
+    }
+  }
+  return results;
+}
+
+/** A reading that is invalid, such as one whose constants fail an assumption, does not match. */
+async function isReadingMatched(
+  { read, stallMax }: OtherReading,
+  matches: Matches,
+): Promise<boolean> {
+  try {
+    const run = read();
+    return run !== undefined && (await matches(run, stallMax));
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
+}
+
+/** Several readings of a run may share a gap. */
+function withGap(result: TraceResult, added: Gap): TraceResult {
+  const { gaps = [] } = result;
+  return gaps.includes(added) ? result : { ...result, gaps: [...gaps, added] };
+}
+
+/** The gap is fatal, since accepting it would let a run pass that may have been rightly rejected. */
+function undecided(result: TraceResult, condition: string, next: string): TraceResult {
+  const { rejection, ...rest } = result;
+  const text = `the run passes if ${condition}, but otherwise fails: ${rejectionLine(rejection!)}`;
+  return withGap(rest, gap('undecided', text, { next }));
+}
+
+export function jointReading(
+  { indexes, mayAllBeOne }: JointRuns,
+  runs: readonly (readonly Recording[])[],
+): OtherReading {
+  const recordings = indexes.flatMap((i) => runs[i]!);
+  const files = recordings.map(({ file }) => file);
+  const listed =
+    files.length > 2 ? `${files[0]} and ${files.length - 1} other files` : files.join(' and ');
+  const text = mayAllBeOne
+    ? `${listed} pass as separate runs, but no match was found for them as one run`
+    : `${listed} pass as separate runs, but some of them may be one run`;
+  const next = mayAllBeOne
+    ? 'Pass --merge if they are one run, and --separate if they are not. A "run" in each header says the same.'
+    : 'Name the "run" in each header, or pass --separate if each file is a run of its own.';
+  const read = (): MergedTrace | undefined => {
+    const [run] = mayAllBeOne ? mergeRuns([recordings]) : [];
+    // Times in different units put the files in an order that means nothing.
+    return run?.gaps?.some(({ id }) => id === 'mixed-clocks') ? undefined : run;
+  };
+  return {
+    indexes,
+    read,
+    gap: gap('separate-files', text, { next }),
+    condition: `${listed} are one run`,
+    stallMax: jointStallMax,
+  };
+}
+
+export const isResendingDoubt = ({ id }: Gap): boolean => id === 'repeated-span';
+
+/** `reread` has the files of `trace`, with the records that are in doubt read as `doubtful`. */
+export function repeatedReading(
+  trace: MergedTrace,
+  index: number,
+  reread: readonly Recording[],
+  doubtful: RepeatedLogs,
+): OtherReading[] {
+  const doubt = trace.gaps?.find(isResendingDoubt);
+  if (doubt === undefined) return [];
+  // A mapping that takes whole batches cannot be given only some of their records.
+  const isSettled = !reread.some(({ gaps }) => gaps?.some(isResendingDoubt));
+  const read = (): MergedTrace | undefined => (isSettled ? mergeRun(reread) : undefined);
+  return [
+    { indexes: [index], read, gap: doubt, condition: `its repeated records are ${doubtful}` },
+  ];
+}
+
+export function decodedReading(
+  reading: OtherReading,
+  decode: (run: MergedTrace) => MergedTrace,
+): OtherReading {
+  const read = (): MergedTrace | undefined => {
+    const run = reading.read();
+    return run && decode(run);
+  };
+  return { ...reading, read };
+}
+
+export function constantsReading(run: DecodedRun, index: number): OtherReading[] {
+  const { conflict } = run;
+  if (conflict === undefined) return [];
+  const read = (): MergedTrace => ({ ...run, constants: conflict.values });
+  return [{ indexes: [index], read, gap: conflict.gap }];
+}
+
+/** The lines of each process keep their order, if the match has relied on another. */
+function sequentialReading(result: TraceResult, index: number): OtherReading[] {
+  const { trace, events } = result.trace;
+  const order = isMatched(result) ? events.map(({ event }) => event) : [];
+  const read = (): MergedTrace => ({ ...trace, events: sortByTime(asSequential(order)) });
+  return reorderedLines(order).map((each) => ({ indexes: [index], read, gap: each }));
+}
