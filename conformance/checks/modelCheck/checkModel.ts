@@ -9,7 +9,8 @@
  * 3. Explain a violation (counterexample.ts, falseConjunct.ts) or an error (diagnoseFailure.ts).
  * 4. Test the SYMMETRY, and look for mistakes that weaken the verdict (lint/).
  * 5. After a pass, search for the user's goals (goalSearch.ts).
- * 6. List the caveats (collectCaveats.ts), and the claims and gaps (modelFindings.ts).
+ * 6. List the caveats (collectCaveats.ts), and settle those that another check can (secondReadings.ts).
+ * 7. List the claims and gaps (modelFindings.ts).
  *
  * Invariants:
  * - Only the verdicts of finished searches are cached.
@@ -42,7 +43,8 @@ import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './mo
 import { rejectUnfitSpecKind, withSpecKind } from './traceSpec/specKind.ts';
 import { moduleMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
 import type { SearchResult } from './searchResult.ts';
-import { gapsAmong } from './caveats.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
+import { gapsAmong, type Caveat } from './caveats.ts';
 import { collectCaveats } from './collectCaveats.ts';
 import { selectedChecker } from './chooseChecker.ts';
 import { ignoredSettingGaps } from '../../project/config/flagModel/ignoredSettingGaps.ts';
@@ -62,7 +64,9 @@ export async function checkModel(
   if (cached === undefined) await resultCache.putSearch(searchOutcome);
   const hasGoals = goalSpec !== undefined && searchOutcome.search.verdict === 'ok';
   const goals = hasGoals ? await checkGoals(goalSpec, searchOutcome, options, resultCache) : {};
-  const result = await toResult(searchOutcome, goals, context);
+  const result = await toResult(searchOutcome, goals, context, (caveats) =>
+    settleDoubts(caveats, searchOutcome, context),
+  );
   return {
     ...result,
     ...(result.search.verdict === 'ok' && { graph }),
@@ -77,14 +81,40 @@ async function searchAndLint(context: CheckContext): Promise<SearchOutcome> {
   const showProvisional =
     onProvisional &&
     (async (outcome: SearchOutcome): Promise<void> =>
-      onProvisional(await toResult(outcome, {}, { ...context, options })));
+      onProvisional(await toResult(outcome, {}, { ...context, options }, withoutDoubts)));
   return withSpecKind(await decideAndLint(context, showProvisional), context);
+}
+
+/** The gaps that secondReadings.ts looks at. */
+const doubtIds: readonly (GapId | undefined)[] = [
+  'initial-states-only',
+  'different-translation',
+  'guessed-spec-kind',
+  'constrained-liveness',
+];
+
+/** A provisional report does not announce the gaps that may yet be settled. */
+const withoutDoubts = (caveats: Caveat[]): Caveat[] =>
+  caveats.filter(({ gap }) => !doubtIds.includes(gap?.id));
+
+async function settleDoubts(
+  caveats: Caveat[],
+  outcome: SearchOutcome,
+  context: CheckContext,
+): Promise<Caveat[]> {
+  const { explain, statesMax } = context.options;
+  // These callers use only the verdict of the search. A second check is one of them.
+  if (explain === false || statesMax !== undefined) return caveats;
+  if (!caveats.some(({ gap }) => doubtIds.includes(gap?.id))) return caveats;
+  const { withSecondReadings } = await import('./secondReadings.ts');
+  return withSecondReadings(caveats, { outcome, context, check: checkModel });
 }
 
 async function toResult(
   searchOutcome: SearchOutcome,
   { goals, shortfall }: GoalOutcome,
   context: CheckContext,
+  review: (caveats: Caveat[]) => Caveat[] | Promise<Caveat[]>,
 ): Promise<ModelResult> {
   const { options, original, jar } = context;
   const { unchecked, sample } = searchOutcome;
@@ -97,7 +127,7 @@ async function toResult(
   );
   const next = located.next ?? searchOutcome.next;
   const search = { ...located, ...(next !== undefined && { next }) };
-  const caveats = await collectCaveats({ ...searchOutcome, search }, context);
+  const caveats = await review(await collectCaveats({ ...searchOutcome, search }, context));
   const gaps = gapsAmong(caveats);
   return {
     ...searchOutcome,

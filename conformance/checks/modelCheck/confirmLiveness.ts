@@ -16,7 +16,7 @@ export function confirmLiveness(
   const { tlcOnly = [], distinct } = secondOpinion;
   const unconfirmed = (reason = ''): SearchOutcome => {
     const text = `only TLC checked ${tlcOnly.join(', ')}: ${quoting(reason).summary.replace(/\.$/, '')}`;
-    return { ...outcome, gaps: [gap('unconfirmed-liveness', text)] };
+    return { ...outcome, gaps: [gap('tlc-only', text)] };
   };
   const { error } = liveness;
   if (error instanceof AssertFailed)

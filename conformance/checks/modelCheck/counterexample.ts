@@ -273,10 +273,9 @@ function markDoubtful(
 ): TlcResult {
   const conditions = [
     ...(repeatSimulation ? ['in simulations'] : []),
-    ...(cfg.symmetry === undefined ? [] : ['under SYMMETRY']),
     ...(cfg.view === undefined ? [] : ['under a VIEW']),
   ].join(' and ');
-  const message = `TLC says that a temporal property is violated, but ${reason}. Its verdicts on liveness ${conditions} are not reliable: search all states, without SYMMETRY and VIEW.`;
+  const message = `TLC says that a temporal property is violated, but ${reason}. Its verdicts on liveness ${conditions} are not reliable: search all states, without a VIEW.`;
   return { ...tlc, verdict: 'unknown', kind: 'doubtful', message };
 }
 

@@ -99,16 +99,22 @@ async function withHandlerCounts(outcome: SearchOutcome, model: Model): Promise<
 function withGroups(rows: readonly TlcCoverage[], parts: readonly NextPart[]): TlcCoverage[] {
   const wasTaken = (definition: Definition): boolean =>
     rows.some((row) => isRowOf(row, definition) && row.generated > 0);
-  const dispatchers = parts.flatMap(({ route, owner, group }) => [
+  const dispatchersOf = ({ route, owner, group }: NextPart): (Definition | undefined)[] => [
     owner,
     group,
     ...route.path.map((layer) => (layer.kind === 'call' ? layer.operator : undefined)),
-  ]);
+  ];
+  const dispatchers = parts.flatMap(dispatchersOf);
+  const takenDispatchers = parts
+    .filter(({ action, owner }) => wasTaken(action ?? owner))
+    .flatMap(dispatchersOf);
   const actions = parts.flatMap(({ action, owner, receives }) => action ?? (receives ? [] : owner));
   const onlyDispatches = (row: TlcCoverage): boolean =>
     dispatchers.some((each) => isRowOf(row, each)) && !actions.some((each) => isRowOf(row, each));
+  const hasDispatched = (row: TlcCoverage): boolean =>
+    takenDispatchers.some((each) => isRowOf(row, each));
   return rows
-    .filter((row) => row.generated > 0 || !onlyDispatches(row))
+    .filter((row) => row.generated > 0 || !(onlyDispatches(row) || hasDispatched(row)))
     .map((row) => {
       const { group } = parts.find(({ action }) => isRowOf(row, action)) ?? {};
       if (group === undefined) return row;

@@ -6,8 +6,7 @@
  * The `Host` gives the spec what TLC's runtime normally would, such as files, environment variables
  * and TLCGet. A `HostedModel` is a model that is compiled to use a host.
  *
- * Temporal properties under SYMMETRY or --simulate, and a POSTCONDITION under --simulate, are
- * inconclusive.
+ * Under --simulate, temporal properties and a POSTCONDITION are inconclusive.
  * In a simulation, a seed always gives the same behaviours, but not those of TLC.
  */
 import { relative } from 'node:path';
@@ -35,7 +34,7 @@ import type { TextAt } from '../../tla/spec/sourceText.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import type { SimulateMode } from '../../tla/tlc/flags.ts';
 import { shorten } from '../../base/text/shorten.ts';
-import type { LogProgress } from '../../tla/value/conjunct.ts';
+import type { LogEntry, LogProgress } from '../../tla/value/conjunct.ts';
 import { ValueError } from '../../tla/value/valueError.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { isAccepted } from '../../base/verdict/gapPolicy.ts';
@@ -169,11 +168,16 @@ async function searchHosted(
   } else if (ending.verdict === 'ok' && mayBeStuck && !host.logs.isEmpty && stats.distinct > 1) {
     const find = () => new LogStepper(model).stuckAt(hostedSearch.lastPaths(500));
     const stuck = host.withoutEffects(() => withinBudget(budgetOf(options), find));
-    if (stuck) host.gaps.push(gap('log-not-matched', `no step matches ${entryLocation(stuck)}`));
+    if (stuck) host.gaps.push(stuckGap(stuck));
   }
   const { states, ...outcome } = ending;
   return { ...outcome, ...(states && { trace: await model.steps(program.variables, states) }) };
 }
+
+const stuckGap = (entry: LogEntry): Gap =>
+  gap('log-not-matched', `no step matches ${entryLocation(entry)}`, {
+    next: 'If the file is a log, correct that entry or the spec. If the spec only takes data from it, pass --spec-kind design, or set "specKind" in models.json.',
+  });
 
 /** The violation that models.json expects may be the one with which the spec signals the end of its log. */
 function yieldToExpectation(
@@ -298,8 +302,22 @@ function unreadFileGaps({ files }: Host, { specKind }: ModelCheck): Gap[] {
     .filter(([, text]) => text === undefined || (text.trim() === '' && specKind !== 'design'))
     .map(([path, text]) => {
       const problem = text === undefined ? 'does not exist' : 'is empty';
-      return gap('log-not-matched', `the spec read nothing from ${path}, which ${problem}`);
+      const next = 'Correct the path, or accept the gap if the spec needs no data from that file.';
+      return gap('log-not-matched', `the spec read nothing from ${path}, which ${problem}`, {
+        next,
+      });
     });
+}
+
+function dataOf({
+  host: { logs },
+  syntax,
+  source,
+}: HostedModel): NonNullable<SearchOutcome['data']> {
+  // A spec may parse a log out of plain text.
+  const readsText = syntax.cfgUses(source.cfgText, /^Deserialize$/);
+  if (readsText || logs.sources.length > 0) return 'entries';
+  return logs.isEmpty && !logs.hasInnerArray ? 'settings' : 'lists';
 }
 
 const shownPath = (path: string, options: ModelCheck): string =>
@@ -416,6 +434,7 @@ export async function hostedCheck(
     notes,
     gaps,
     readFiles: [...host.files.texts.keys()].map((path) => shownPath(path, options)),
+    data: dataOf(model),
     actionCounts: toCoverage(host.actions),
     ...(next && { next }),
     engineAloneReason: reason,

@@ -5,13 +5,7 @@
 import { basename } from 'node:path';
 import type { Sample } from '../../results/schemas/sample.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
-import {
-  formatConstant,
-  isSelfNamedModelValue,
-  namesIn,
-  type Cfg,
-  type CfgConstant,
-} from '../../tla/spec/cfg.ts';
+import { formatConstant, isSelfNamedModelValue, namesIn, type Cfg } from '../../tla/spec/cfg.ts';
 import type { TlcVerdict } from '../../tla/tlc/result.ts';
 import { matchedText } from '../../results/model/logText.ts';
 import { shorten } from '../../base/text/shorten.ts';
@@ -40,20 +34,14 @@ export const subjectOf = ({ name, module }: ModelFiles): string => name ?? basen
 
 /** The constants and constraints of a cfg, such as `Nodes = {a, b}, CONSTRAINT Small`. */
 export function boundsOf({ constants, constraints, actionConstraints }: Cfg): string {
-  const targetOf = ({ name, at, module }: CfgConstant): string => [name, at, module].join();
-  const substituted = new Set(constants.filter(({ kind }) => kind === '<-').map(targetOf));
   const assignments = constants
-    // TLC prefers `<-` to `=`, in either order.
-    .filter((each) => each.kind === '<-' || !substituted.has(targetOf(each)))
     .filter((each) => !isSelfNamedModelValue(each))
     .map((each) => {
       const compact = each.value.replace(/("(?:[^"\\]|\\.)*")|(?<=[{[(<]) | (?=[,}\])>])/g, '$1');
-      const value = shorten(compact, valueLengthMax);
-      return [targetOf(each), formatConstant({ ...each, value })] as const;
+      return formatConstant({ ...each, value: shorten(compact, valueLengthMax) });
     });
   return [
-    // Of two values for one constant, TLC takes the last.
-    ...new Map(assignments).values(),
+    ...new Set(assignments),
     ...constraints.map((name) => `CONSTRAINT ${name}`),
     ...actionConstraints.map((name) => `ACTION_CONSTRAINT ${name}`),
   ].join(', ');
@@ -210,5 +198,5 @@ function skippedByFlag(name: string, { options, original }: CheckContext): Gap[]
   const isProperty = options.liveness === 'off' && original.cfg.properties.includes(name);
   if (!isProperty && name !== deadlockClaim) return [];
   const accepted = `requested with ${isProperty ? '--liveness off' : '--no-deadlock'}`;
-  return [gap('skipped-temporal-check', `${name} was not checked`, { name, accepted })];
+  return [gap('skipped-property', `${name} was not checked`, { name, accepted })];
 }

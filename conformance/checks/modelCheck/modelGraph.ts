@@ -6,6 +6,8 @@
  * - A model that fails or was not searched completely is never replayed.
  * - A recording of a different spec or cfg is rejected.
  */
+import { gapClassOf } from '../../base/verdict/gapKinds.ts';
+import { isAccepted } from '../../base/verdict/gapPolicy.ts';
 import { readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import type { BoundedLeaves } from '../../tla/graph/boundedLeaves.ts';
@@ -253,8 +255,16 @@ export async function explore(
       : notExplored('no Java: TLC alone checks this model');
   }
   const result = await checkModel(files, options);
+  // A recording has no gaps, so it would pass where the model does not.
+  const isBlocked = result.findings.gaps.some(
+    (each) =>
+      each.isFatal || (gapClassOf(each.id) === 'blocking' && !isAccepted(each, context.gapPolicy)),
+  );
   const shouldRecord =
-    context.record && effort !== 'none' && result.search.distinct <= recordedStatesMax;
+    context.record &&
+    effort !== 'none' &&
+    !isBlocked &&
+    result.search.distinct <= recordedStatesMax;
   const graph = shouldRecord ? result.graph() : undefined;
   if (graph) {
     // The notes that depend on the cfg are recomputed when the recording is read.

@@ -138,7 +138,12 @@ async function withCheckpoints(
 ): Promise<TlcOutcome> {
   const { folder, minutes } = context.options.checkpoints ?? {};
   if (folder === undefined) return runSearch(tlcOptions(context));
-  const keys = checkpointKeys(context.original, context.jar);
+  const { model, original } = context;
+  // A search without the SYMMETRY must not resume one that merged states.
+  const keys = checkpointKeys(
+    model.cfg.symmetry === original.cfg.symmetry ? original : model,
+    context.jar,
+  );
   const checkpoints = await openCheckpoints({ folder, minutes, keys });
   try {
     const outcome = await runSearch({ ...tlcOptions(context), checkpoints: checkpoints.flags });

@@ -11,6 +11,7 @@ import type { SymmetryResult } from '../../results/schemas/symmetry.ts';
 import { isSearchedWithout, symmetryText } from '../../results/model/symmetryText.ts';
 import type { Diagnostic } from '../../base/errors/diagnostic.ts';
 import { newTranslationOf, readModule } from '../../tla/modules/readModule.ts';
+import { definitionBodies, type DefinitionBodies } from '../../tla/modules/definitionBodies.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
 import { namesIn, withoutSearchSections, type Cfg } from '../../tla/spec/cfg.ts';
 import { sectionList } from '../../tla/tlc/cfgSections.ts';
@@ -32,17 +33,17 @@ type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
  */
 export function modelNotes(
   search: SearchResult,
-  { options, original, model: { cfg }, jar }: CheckContext,
+  context: CheckContext,
   isRandom: boolean,
 ): Caveat[] {
+  const { options, original } = context;
+  const { cfg } = context.model;
   if (search.verdict === 'error') return [];
   const isTlc = search.checker === 'tlc';
   const checker = isTlc ? 'TLC' : 'the engine';
   const searched = options.budget ? withoutSearchSections(original.cfg) : original.cfg;
   // A trace spec uses a VIEW, constraints and an exit to follow its log, and needs no property.
-  const notes: Caveat[] = search.log
-    ? repeatedConstants(searched).map(note)
-    : cfgWarnings({ ...original, cfg: searched }, checker);
+  const notes: Caveat[] = search.log ? [] : cfgWarnings({ ...original, cfg: searched }, checker);
   const addNoteIf = (applies: boolean | undefined, remark: Gap | string): void =>
     void (applies && notes.push(note(remark)));
   for (const path of options.allowOverrides ? [] : original.closure) {
@@ -55,17 +56,7 @@ export function modelNotes(
       ),
     );
   }
-  // Note the cfg sections that were skipped. Some need a rolling build of TLC 1.8.
-  for (const { field, keywords, isOptional, needsRolling } of sectionList) {
-    const [name] = field === 'alias' ? [] : namesIn(original.cfg, field);
-    const isSkipped = isOptional
-      ? !(needsRolling && jar.rolling && isTlc)
-      : !namesIn(cfg, field).length;
-    addNoteIf(
-      name !== undefined && isSkipped && field !== 'properties',
-      gap('ignored-cfg-section', `${keywords[0]} ${name} was not evaluated`, { name }),
-    );
-  }
+  notes.push(...skippedSections(search, context).map(note));
   addNoteIf(
     options.run !== undefined,
     'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',
@@ -78,12 +69,15 @@ export function modelNotes(
       ),
     );
   if (search.log) return notes;
-  // TLC reports success after TLCSet("exit", TRUE).
+  // TLC reports success after TLCSet("exit", TRUE). A declared trace spec may exit at its first
+  // match, and has another gap unless that is known to be the end of its log.
+  const hasExited = search.verdict === 'ok' && typeof options.mode !== 'object' && search.queue > 0;
   addNoteIf(
-    search.verdict === 'ok' && typeof options.mode !== 'object' && search.queue > 0,
+    hasExited && options.specKind !== 'trace',
     gap(
-      'search-ended-by-spec',
+      'unfinished',
       'not every state was searched: the spec ended the search with states left to explore',
+      { next: 'Remove TLCSet("exit", TRUE) from the spec, and bound it with a CONSTRAINT.' },
     ),
   );
   if (hasNoBehaviour(cfg))
@@ -119,6 +113,22 @@ export function modelNotes(
   return notes;
 }
 
+/** The sections of the cfg that the search did not evaluate. Some need a rolling build of TLC 1.8. */
+function skippedSections({ checker }: SearchResult, { original, model, jar }: CheckContext): Gap[] {
+  return sectionList.flatMap(({ field, keywords: [keyword], isOptional, needsRolling }) => {
+    const [name] = namesIn(original.cfg, field);
+    if (name === undefined || ['alias', 'properties', 'symmetry'].includes(field)) return [];
+    const isEvaluated = isOptional
+      ? needsRolling && jar.rolling && checker === 'tlc'
+      : namesIn(model.cfg, field).length > 0;
+    if (isEvaluated) return [];
+    // A reward only steers a simulation.
+    const id = field === 'reward' ? 'ignored-setting' : 'unchecked-property';
+    const next = `Remove ${keyword} from the cfg of this check. If it states a requirement, list that as an INVARIANT or a PROPERTY.`;
+    return gap(id, `${keyword} ${name} was not evaluated`, { name, next });
+  });
+}
+
 export function editedAlgorithms({ closure }: CfgAndModules): string[] {
   return closure
     .filter((path) => newTranslationOf(path) !== undefined)
@@ -130,31 +140,9 @@ export function editedAlgorithms({ closure }: CfgAndModules): string[] {
 
 /** `checker` is the one that decided the model, as the warnings name it. */
 export function cfgWarnings({ cfg, closure }: CfgAndModules, checker = 'TLC'): Caveat[] {
-  const bodies = parseDefinitions(closure.map((path) => withoutComments(readModule(path))));
-  return [
-    ...repeatedConstants(cfg).map(note),
-    ...viewWarnings(cfg, checker).map(note),
-    ...constraintWarnings(cfg, bodies),
-  ];
+  const bodies = definitionBodies(closure.map((path) => withoutComments(readModule(path))));
+  return [...viewWarnings(cfg, checker).map(note), ...constraintWarnings(cfg, bodies)];
 }
-
-/** Warns of constants that the cfg assigns different values. TLC uses the last one. */
-export function repeatedConstants({ constants }: Cfg): Gap[] {
-  const lastValues = new Map<string, string>();
-  const notes = new Map<string, Gap>();
-  for (const { name, at = '', module = '', value } of constants) {
-    const key = [name, at, module].join(' ');
-    const previousValue = lastValues.get(key);
-    if (previousValue !== undefined && previousValue !== value) {
-      const text = `the cfg gives ${name}${at} more than once: TLC took the last, ${value}`;
-      notes.set(key, gap('repeated-constant', text, { name }));
-    }
-    lastValues.set(key, value);
-  }
-  return [...notes.values()];
-}
-
-type DefinitionBodies = ReadonlyMap<string, string>;
 
 /** A checker trusts the cfg that states with the same VIEW are equivalent, and explores only one. */
 function viewWarnings({ view }: Cfg, checker: string): Gap[] {
@@ -180,7 +168,7 @@ export function symmetryNotes(symmetry: SymmetryResult | undefined): Caveat[] {
 
 /** Adds the file and the source line to a lint. */
 export function lintDiagnostic(
-  { span, property: _property, gap: _gap, ...rest }: Omit<Lint, 'fix'>,
+  { span, property: _property, gap: _gap, cause: _cause, ...rest }: Omit<Lint, 'fix'>,
   { options, original: { closure, files } }: CheckContext,
 ): Diagnostic {
   const { cwd = process.cwd(), originalFiles = files } = options;
@@ -225,19 +213,6 @@ function constraintWarnings(cfg: Cfg, bodies: DefinitionBodies): Caveat[] {
 }
 
 const livenessSyntax = /(?<!<)<>|~>|\b[WS]F_/;
-const definitionHead = /^[ \t]*(?:LOCAL\s+)?(\w+)[ \t]*(?:\([^=]*?\))?\s*==/gm;
-
-function parseDefinitions(texts: readonly string[]): Map<string, string> {
-  const bodies = new Map<string, string>();
-  for (const text of texts) {
-    const heads = [...text.matchAll(definitionHead)];
-    for (const [at, { 0: head, 1: name = '', index }] of heads.entries()) {
-      const body = text.slice(index + head.length, heads[at + 1]?.index);
-      bodies.set(name, `${bodies.get(name) ?? ''}\n${body}`);
-    }
-  }
-  return bodies;
-}
 
 /** Returns the name and every word that its definition mentions, transitively. */
 function reachableWords(name: string, bodies: DefinitionBodies): ReadonlySet<string> {

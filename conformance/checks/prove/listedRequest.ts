@@ -20,7 +20,7 @@ export async function listedRequest(
   const input = await loadInput({ ...source, module }, cfg, row.assume);
   const { invariant, lemmas, any, uses, rlimit } = row;
   const invariants = [invariant];
-  const properties = row.properties ?? defaultProperties(input.cfg, invariants);
+  const properties = row.properties ?? defaultProperties(input, invariants);
   const request = { ...input, invariants, lemmas, properties, scope: { any }, uses, rlimit };
   return withImports(request, imports);
 }

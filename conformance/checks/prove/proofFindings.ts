@@ -5,16 +5,17 @@ import {
   type Claim,
   type Findings,
   type Gap,
+  type GapDetails,
 } from '../../base/verdict/findings.ts';
 import type { ObligationReport, ProofReport } from '../../results/schemas/proveReport.ts';
-import { entryText, isPropertyEntry } from './proofSummary.ts';
+import { entryText, isPropertyEntry, type CfgEntry } from './proofSummary.ts';
 
 export interface ProofContext {
   readonly subject: string;
   /** How the user chose the constants that stay fixed. */
   readonly scopeReason: string;
-  /** Set if the user knowingly left out properties of the cfg. */
-  readonly propertiesReason?: string | undefined;
+  /** Set if the user named the properties, and so left out the cfg's others on purpose. */
+  readonly propertiesChosenBy?: '--property' | 'models.json' | undefined;
   /** In `verify`, a proof passes only if the solver also showed that every action can be enabled. */
   readonly needsEveryAction?: boolean;
   /** The gaps that follow from the text of the spec and cfg. */
@@ -67,7 +68,9 @@ function undecidedGap({ problems, obligations }: ProofReport): Gap {
   const has = (kind: string): boolean => problems.some((each) => each.kind === kind);
   if (has('timeout')) return gap('unfinished', 'the proof did not end within its time limit');
   if (has('vacuous'))
-    return gap('vacuous-proof', 'the hypotheses of the proof may be contradictory');
+    return gap('nothing-checked', 'the hypotheses of the proof may be contradictory', {
+      next: 'Correct the assumptions, the initial predicate, the invariant or the guards.',
+    });
   if (has('untranslatable')) return gap('undecided', 'the spec has no translation for the solver');
   const count = obligations.filter(({ status }) => status !== 'proved').length;
   const next = 'Raise --rlimit tenfold, or pass --finite if the model’s constants are enough.';
@@ -79,6 +82,14 @@ function undecidedGap({ problems, obligations }: ProofReport): Gap {
   });
 }
 
+const undecidedActionAdvice: GapDetails = {
+  next: 'Use smaller constants in the cfg, or raise --rlimit.',
+  nextIn: {
+    verify:
+      'Use smaller constants in the cfg, or raise "rlimit" in the proof’s entry in models.json.',
+  },
+};
+
 /**
  * An action that is never enabled preserves every invariant, so it may hide a mistake in the spec.
  * So may an assumption that excludes the constants of the cfg.
@@ -88,10 +99,14 @@ export function vacuityGaps({ satisfiability, instance, result }: ProofReport): 
     .filter(({ kind, answer }) => kind === 'action' && answer !== 'sat')
     .map(({ name, location, answer }) => {
       const isDisabled = answer === 'unsat';
-      const id = isDisabled ? 'action-never-taken' : 'action-not-shown-enabled';
       const summary = `${name} ${isDisabled ? 'is never enabled' : 'was not shown to be enabled'}`;
       const text = `${location.file}:${location.line}:${location.column}: ${summary}`;
-      return gap(id, text, { name, location, summary });
+      return gap('action-never-taken', text, {
+        name,
+        location,
+        summary,
+        ...(!isDisabled && undecidedActionAdvice),
+      });
     });
   const addOutside = (text: string): void => void gaps.push(gap('cfg-outside-proof', text));
   if (instance === 'excluded')
@@ -110,39 +125,62 @@ function scopeGaps({ constants, otherInstances = [] }: ProofReport, accepted: st
     return isGeneralizable === true ? gap('fixed-constant', text, { name, accepted }) : [];
   });
   const others = otherInstances.flatMap(({ constants: values, result }) => {
+    if (result === 'proved' || result === 'undecided') return [];
     const instance = Object.entries(values)
       .map(([name, value]) => `${name} = ${value}`)
       .join(', ');
-    if (result === 'proved') return [];
-    return result === 'undecided'
-      ? gap(
-          'undecided-instance',
-          `the solver did not decide whether the proof also holds for ${instance}`,
-        )
-      : gap('not-inductive-elsewhere', `there is a counterexample to induction for ${instance}`);
+    const next =
+      'Put that value into the cfg to see the counterexample, and add a lemma that excludes it.';
+    return gap('fixed-constant', `there is a counterexample to induction for ${instance}`, {
+      next,
+    });
   });
   return [...fixed, ...others];
 }
 
-function propertyGaps(
-  { unusedEntries = [], obligations }: ProofReport,
-  accepted: string | undefined,
-): Gap[] {
-  const unproved = unusedEntries.filter(isPropertyEntry).map((entry) => {
-    const { name } = entry;
-    const text = `the cfg's ${entryText(entry)} was not proved`;
-    return gap('unproved-property', text, { name, ...(accepted && { accepted }) });
+function unprovedGap(
+  entry: CfgEntry,
+  { invariants, properties }: ProofReport,
+  chosenBy: ProofContext['propertiesChosenBy'],
+): Gap {
+  const { name } = entry;
+  const text = `the cfg's ${entryText(entry)} was not proved`;
+  if (chosenBy !== undefined) {
+    const accepted = chosenBy === '--property' && { accepted: 'requested with --property' };
+    return gap('unproved-property', text, { name, ...accepted });
+  }
+  const others = properties.length > 0 ? properties : invariants;
+  const advice = 'Write it as a conjunction of []P and [][A]_v. Or leave it to bisim check, and';
+  return gap('unchecked-property', text, {
+    name,
+    next: `${advice} pass --property ${others.join()}.`,
+    nextIn: {
+      verify: `${advice} add "properties": ${JSON.stringify(others)} to the proof’s entry in models.json.`,
+    },
   });
+}
+
+function propertyGaps(
+  proof: ProofReport,
+  { propertiesChosenBy, sourceGaps = [] }: ProofContext,
+): Gap[] {
+  const { unusedEntries = [], obligations } = proof;
+  const isLiveness = ({ name }: CfgEntry): boolean =>
+    sourceGaps.some((each) => each.id === 'unproved-property' && each.name === name);
+  const unproved = unusedEntries
+    .filter((entry) => isPropertyEntry(entry) && !isLiveness(entry))
+    .map((entry) => unprovedGap(entry, proof, propertiesChosenBy));
+  const next = 'Look for a misspelt value or a premise that is always false.';
   const trivial = obligations
     .filter(({ isTrivial }) => isTrivial === true)
     .map(({ goal: name, location }) =>
-      gap('trivial-property', `${name} is true in every state`, { name, location }),
+      gap('ineffective-formula', `${name} is true in every state`, { name, location, next }),
     );
   return [...unproved, ...trivial];
 }
 
 export function proofFindings(proof: ProofReport, context: ProofContext): Findings {
-  const { subject, scopeReason, propertiesReason, needsEveryAction = false } = context;
+  const { subject, scopeReason, needsEveryAction = false } = context;
   const common = { subject, scope: 'proved', bounds: boundsOf(proof) } as const;
   const claims = propertyClaims(proof).map((each): Claim => ({
     kind: 'property',
@@ -153,12 +191,10 @@ export function proofFindings(proof: ProofReport, context: ProofContext): Findin
   if (proof.result === 'undecided') gaps.unshift(undecidedGap(proof));
   if (proof.result !== 'proved') return withSubject({ claims, gaps }, subject);
 
-  gaps.push(...(context.sourceGaps ?? []));
-  const isNew = ({ id, name }: Gap): boolean =>
-    !gaps.some((each) => each.id === id && each.name === name);
   gaps.push(
+    ...(context.sourceGaps ?? []),
     ...scopeGaps(proof, scopeReason),
-    ...propertyGaps(proof, propertiesReason).filter(isNew),
+    ...propertyGaps(proof, context),
   );
   for (const { kind, name, answer } of proof.satisfiability) {
     if (kind !== 'action') continue;

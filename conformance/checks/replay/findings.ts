@@ -128,7 +128,7 @@ function waiverGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[
 
 /**
  * Adds the findings of the model's own check, whose gaps qualify only a pass. Replay has its own gap
- * for an action that is never enabled.
+ * for an action that is never enabled, and compares the code with a model that has no property too.
  */
 export function withModelFindings(findings: Findings, model: Findings | undefined): Findings {
   if (model === undefined) return findings;
@@ -136,7 +136,9 @@ export function withModelFindings(findings: Findings, model: Findings | undefine
     id === 'action-never-taken' &&
     findings.gaps.some((each) => each.id === 'unchecked-action' && each.name === name);
   const hasFailed = findings.claims.some(({ violation }) => violation !== undefined);
-  const gaps = hasFailed ? [] : model.gaps.filter((each) => !isRepeated(each));
+  const gaps = hasFailed
+    ? []
+    : model.gaps.filter((each) => !isRepeated(each) && each.id !== 'no-property');
   return mergeFindings([{ ...model, gaps }, findings]);
 }
 

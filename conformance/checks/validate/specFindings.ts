@@ -3,6 +3,7 @@
  * the recordings leave for the spec to choose is a gap.
  */
 import { gapsOfLints } from '../modelCheck/lint/formulaLints.ts';
+import type { Lint } from '../modelCheck/checkTypes.ts';
 import { staticLints } from '../modelCheck/lint/staticLints.ts';
 import { boundsOf } from '../modelCheck/modelFindings.ts';
 import { ignoredSettingGaps } from '../../project/config/flagModel/ignoredSettingGaps.ts';
@@ -49,7 +50,8 @@ interface Part {
 }
 
 /** An omitted action or an assumed property can only make the spec reject more traces. */
-const harmlessLints: readonly (string | undefined)[] = ['omitted-action', 'assumed-property'];
+const isHarmless = ({ gap: id, cause }: Lint): boolean =>
+  id === 'omitted-action' || cause === 'assumed';
 
 function textFindings({ target, plan: { model } }: SpecFindingsInput): Part {
   const isChecked = (name: string): boolean => model.required.some((each) => each.name === name);
@@ -59,7 +61,7 @@ function textFindings({ target, plan: { model } }: SpecFindingsInput): Part {
     properties: model.cfg.properties.filter(isChecked),
   };
   const lints = staticLints({ source: target.files, syntax: model.syntax, cfg });
-  const gaps = gapsOfLints(lints.filter((each) => !harmlessLints.includes(each.gap)));
+  const gaps = gapsOfLints(lints.filter((each) => !isHarmless(each)));
   return {
     claims: [],
     gaps: [...model.sourceGaps, ...ignoredSettingGaps(target.files.cfg), ...gaps],

@@ -157,7 +157,7 @@ const proofRow = z.strictObject({
   imports: z.array(z.string().min(1)).optional(),
   /** State predicates that are proved in this order from the invariant, and then used as hypotheses. */
   lemmas: z.array(z.string()).optional(),
-  /** The safety properties that must follow. Default: the cfg's invariants. */
+  /** The safety properties that must follow. Default: those of the cfg. */
   properties: z.array(z.string()).optional(),
   /**
    * The constants that the proof treats as arbitrary. The list is required, so that an edit of the

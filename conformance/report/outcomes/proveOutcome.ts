@@ -73,7 +73,7 @@ export function proveOutcome(
     subject: module,
     sourceGaps,
     scopeReason: 'requested with --any, --fixed or --finite',
-    propertiesReason: hasPropertyFlag === true ? 'requested with --property' : undefined,
+    propertiesChosenBy: hasPropertyFlag === true ? '--property' : undefined,
   });
   const { verdict, exitCode, ...conclusion } = conclude(findings, policy);
   const report: ProveReport = {

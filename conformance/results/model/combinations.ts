@@ -13,8 +13,9 @@ export const modelLabel = ({ alternatives }: GeneratedModel): string =>
 /** What the generated models leave unchecked, as gaps, and the other remarks on them. */
 export function combinationsCaveats({ unchecked, generated }: CombinationsFacts): (Gap | string)[] {
   const liveness = `generated models do not check the liveness of ${unchecked.join(', ')}`;
+  const next = 'Give the combinations entry a cfg without them, and check them in a listed model.';
   return [
-    ...(unchecked.length === 0 ? [] : [gap('combination-liveness', liveness)]),
+    ...(unchecked.length === 0 ? [] : [gap('unchecked-liveness', liveness, { next })]),
     ...symmetryCaveats(generated),
   ];
 }

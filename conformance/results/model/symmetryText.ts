@@ -1,6 +1,6 @@
 import type { SymmetryResult } from '../schemas/symmetry.ts';
 
-/** Whether the verdict is that of a second search, without the SYMMETRY. */
+/** Whether the verdict is that of a search without the SYMMETRY. */
 export const isSearchedWithout = ({ status }: SymmetryResult): boolean =>
   status === 'false' || status === 'dropped';
 
@@ -13,7 +13,7 @@ export function symmetryText(symmetry: SymmetryResult | undefined): string[] {
     partial: `is not fully confirmed: ${detail}`,
     untested: `was assumed and not tested, because ${detail}: if it is false, violations may be missed`,
     false: `is false, so ${detail}`,
-    dropped: `could not be confirmed, so the model was searched again without it: ${detail}`,
+    dropped: `was not used, because ${detail}`,
   }[status];
   return [`SYMMETRY ${name} ${text}`];
 }

@@ -9,7 +9,7 @@ export const symmetrySchema = z.object({
    * - `partial`: no difference was found that could hide a violation, but `detail` has a caveat.
    * - `untested`: the verdict relies on the SYMMETRY, for the reason in `detail`.
    * - `false`: the verdict is that of a second search, without the SYMMETRY.
-   * - `dropped`: the same, but the SYMMETRY is only in doubt, and may be true.
+   * - `dropped`: a search without it decided, because it is in doubt or the cfg has a temporal property.
    */
   status: z.enum(['holds', 'partial', 'untested', 'false', 'dropped']),
   /** What was tested, or why nothing was. */

@@ -9,6 +9,7 @@ import type { MutantRow } from '../../project/config/manifests.ts';
 import { asModule } from '../mutate/judge/spec.ts';
 import { judgeEach, patchedFile, proofVerdict } from '../mutate/seeded.ts';
 import { withDeadline } from '../../base/limits/deadline.ts';
+import { unknownNameGaps } from '../../checks/modelCheck/unknownNames.ts';
 import { listedRequest } from '../../checks/prove/listedRequest.ts';
 import type { ProofRequest } from '../../checks/prove/request.ts';
 import type { ProofTools } from '../../checks/prove/run.ts';
@@ -78,7 +79,10 @@ async function proveWithMutants(
 ): Promise<TaskResult> {
   const { proof, context, prover, tools } = taskContext;
   const request = await buildProofRequest(taskContext);
-  const sourceGaps = await findSourceGaps(request.source);
+  const sourceGaps = [
+    ...(await findSourceGaps(request.source)),
+    ...unknownNameGaps(request.cfg, { ...request.source, cfg: proof.cfg }),
+  ];
   const { report } = await proveWithStoredHints(
     { ...request, skipInstance: true },
     prover,
@@ -87,6 +91,7 @@ async function proveWithMutants(
   const findings = proofFindings(report, {
     subject: proof.name,
     scopeReason: 'not listed under "any" in models.json',
+    propertiesChosenBy: proof.row.properties && 'models.json',
     needsEveryAction: true,
     sourceGaps: [...sourceGaps, ...specGaps(request, report)],
   });

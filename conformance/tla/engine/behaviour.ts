@@ -138,6 +138,18 @@ export function extractNestedSafety(
   return inner && !isTemporal(inner.term) && isBoxedAction(inner) === forSteps ? [inner.term] : [];
 }
 
+const nestedSafety = <T extends Subformula>(parts: readonly T[], forSteps: boolean): T[] =>
+  parts.flatMap((part) =>
+    extractNestedSafety(part.term, forSteps).map((term) => ({ ...part, term })),
+  );
+
+/** For a search that leaves out the temporal properties, but can check a part such as `\A x \in S : []P`. */
+export const withNestedSafety = (behaviour: Behaviour): Behaviour => ({
+  ...behaviour,
+  invariants: [...behaviour.invariants, ...nestedSafety(behaviour.temporal, false)],
+  steps: [...behaviour.steps, ...nestedSafety(behaviour.temporal, true)],
+});
+
 class PropertyClassifier {
   readonly invariants: Property[] = [];
   readonly initialProperties: Property[] = [];
@@ -193,9 +205,7 @@ export function readBehaviour(
       : readSpecification(resolveName, cfg);
   const isLivenessChecked = withTemporal && classifier.temporal.length > 0;
   const nestedSafetyOf = <T extends Subformula>(parts: readonly T[], forSteps: boolean): T[] =>
-    (isLivenessChecked ? parts : []).flatMap((part) =>
-      extractNestedSafety(part.term, forSteps).map((term) => ({ ...part, term })),
-    );
+    isLivenessChecked ? nestedSafety(parts, forSteps) : [];
   // Like TLC, reject safety formulas among the fairness conditions. As assumptions, they could rule
   // out every behaviour.
   const [safetyAssumption] = [

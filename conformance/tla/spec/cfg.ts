@@ -163,7 +163,7 @@ class CfgParser {
       const module = this.#takeModule();
       const value = kind === '=' ? this.#takeValue() : this.#take().text;
       const predefinedValue = kind === '<-' ? predefinedValues.get(value) : undefined;
-      this.#constants.push({
+      this.#addConstant(first, {
         name,
         kind: predefinedValue === undefined ? kind : '=',
         value: predefinedValue ?? value,
@@ -171,6 +171,19 @@ class CfgParser {
         ...(module === undefined ? {} : { module }),
       });
     }
+  }
+
+  /** TLC would silently drop one of two different values. */
+  #addConstant(start: CfgToken, entry: CfgConstant): void {
+    const earlier = this.#constants.find(
+      ({ name, at, module }) => name === entry.name && at === entry.at && module === entry.module,
+    );
+    if (earlier !== undefined && formatConstant(earlier) !== formatConstant(entry)) {
+      const problem = `the cfg gives both ${formatConstant(earlier)} and ${formatConstant(entry)}`;
+      const fix = 'Keep one of them. To check both, give each a cfg of its own.';
+      throw new SpecError('config', problem, fix, this.#placeOf(start));
+    }
+    this.#constants.push(entry);
   }
 
   /** Parses a name that may consist of several tokens, such as `Instance!Name` or `\o`. */

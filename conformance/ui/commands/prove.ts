@@ -41,7 +41,7 @@ const flags = {
   import: nameListFlag(
     'A proof in the models.json beside the spec or in a library, whose invariant, lemmas, hints and proved obligations are reused',
   ),
-  property: nameListFlag('A safety property that must follow (default: the cfg’s INVARIANTs)'),
+  property: nameListFlag('A safety property that must follow (default: those of the cfg)'),
   config: specConfig,
   constant: modelFlags.constant,
   saveConfig: modelFlags.saveConfig,

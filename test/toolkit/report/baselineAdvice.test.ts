@@ -8,7 +8,7 @@ it.each([
   ['long', 'bisim verify --tier long'],
 ] as const)('a run of the tier %s advises changing the baseline with %s', (tier, command) => {
   const gaps = [gap('false-premise', 'new')];
-  const stale = entriesOf([gap('tautology', 'old')]);
+  const stale = entriesOf([gap('ineffective-formula', 'old')]);
   const baseline = { file: 'bisim.baseline.json', entries: 1, carried: 0, stale };
   const text = gapsText({ schema: 'bisim.verify.1', strict: true, tier, gaps, baseline });
   expect(text).toContain(`${command} --baseline`);
@@ -22,10 +22,10 @@ it('names each kind of known gap', () => {
     { id: 'surviving-mutant', name: 'logic@a.ts#1', count: 2 },
     { id: 'unrun-code', name: 'a.ts', content: 'f#1', count: 16 },
     { id: 'no-schedule-bound', count: 1 },
-    { id: 'tautology', count: 1 },
+    { id: 'ineffective-formula', count: 1 },
   ];
   expect(gapsText({ strict: true, baseline: { file, entries: 4, carried: 4, known } })).toBe(
-    `Known and unchecked (${file}): 16 branches, 1 unfinished search for races, 2 surviving mutants and 1 gap [tautology].\n`,
+    `Known and unchecked (${file}): 16 branches, 1 gap [ineffective-formula], 1 unfinished search for races and 2 surviving mutants.\n`,
   );
 });
 

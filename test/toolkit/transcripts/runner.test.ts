@@ -13,7 +13,7 @@ $ cat > a.txt <<'END'
 
 $ bisim check A.tla
 exit: 4
-gaps: no-spec, tautology (fails)
+gaps: ineffective-formula (fails), no-spec
 ! progress
 | output
 |
@@ -47,16 +47,16 @@ describe('a transcript', () => {
 });
 
 describe('a step', () => {
-  const step = stepOf('exit: 4', 'gaps: tautology (fails)');
+  const step = stepOf('exit: 4', 'gaps: ineffective-formula (fails)');
 
   it('passes with its exit code and gaps', () => {
-    expect(problemsOf(step, exitingWith(4, ['tautology']))).toEqual([]);
+    expect(problemsOf(step, exitingWith(4, ['ineffective-formula']))).toEqual([]);
   });
 
   it.each([
-    ['another exit code', exitingWith(0, ['tautology'])],
+    ['another exit code', exitingWith(0, ['ineffective-formula'])],
     ['another gap', exitingWith(4, ['no-spec'])],
-    ['a gap that no longer fails', { ...exitingWith(4), gaps: ['tautology'] }],
+    ['a gap that no longer fails', { ...exitingWith(4), gaps: ['ineffective-formula'] }],
   ])('fails with %s', (_, result) => {
     expect(problemsOf(step, result)).toHaveLength(1);
   });

@@ -80,7 +80,7 @@ export class RuleLints {
         closest === undefined
           ? 'Correct its spelling. If it is right, search for more steps.'
           : `Did you mean "${closest}"?`;
-      return [{ span, property, gap: 'unknown-string', message, fix }];
+      return [{ span, property, gap: 'ineffective-formula', message, fix }];
     });
     return gapsOfLints([...this.#lints, ...strings]);
   }

@@ -27,7 +27,7 @@ function primedConjuncts(model: SpecTerms, term: Term, visited = new Set<string>
 
 function assumed({ span }: Term, property: string, message: string): Lint {
   const fix = 'Remove it from the specification, so that the actions have to establish it.';
-  return { span, property, gap: 'assumed-property', message, fix };
+  return { span, property, gap: 'ineffective-formula', cause: 'assumed', message, fix };
 }
 
 function assumedInvariants(model: SpecTerms): Lint[] {

@@ -21,7 +21,7 @@ export function ignoredConjuncts({ reader, cfg }: ModelTerms): Lint[] {
     tla: 'To assume it, add it to Init and, primed, to Next. To check it, move it to a PROPERTY.',
     pluscal: 'To check it, move it to a PROPERTY.',
   };
-  return [{ span, message, fix, gap: 'ignored-conjunct' }];
+  return [{ span, message, fix, gap: 'ineffective-formula', cause: 'ignored' }];
 }
 
 /** The conjuncts that the search ignores, as a test of a step. */

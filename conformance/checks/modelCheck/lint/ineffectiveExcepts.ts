@@ -44,7 +44,7 @@ export async function ineffectiveExcepts(
     .filter(({ isTried }) => isTried)
     .map(({ span }) => ({
       span,
-      gap: 'ineffective-except',
+      gap: 'ineffective-formula',
       message: `this update never takes effect${options.budget ? ' in this sample' : ''}: its key is always outside the domain, which EXCEPT does not extend`,
       fix: {
         tla: 'To add a key to f, write (key :> value) @@ f. Otherwise correct the key, or the domain in Init.',

@@ -67,7 +67,7 @@ export function unreachableValues(model: SpecTerms, properties: readonly Propert
       const closest = closestName(atom.text, known);
       const message = `the cfg gives this constant of ${property} the value ${atom.text}, which no action can produce`;
       const fix = closest === undefined ? 'Correct it in the cfg.' : `Did you mean ${closest}?`;
-      return [{ span: term.span, property, gap: 'unknown-string', message, fix }];
+      return [{ span: term.span, property, gap: 'ineffective-formula', message, fix }];
     }),
   );
 }

@@ -1,10 +1,11 @@
 /** Finds an action that is defined among the others, but is missing from the next-state relation. */
 import { operandsOf, TermReader, type Term } from '../../../tla/engine/entry/terms.ts';
 import { variableBit } from '../../../tla/engine/entry/values.ts';
-import type { Definition } from '../../../tla/spec/syntax.ts';
+import { ownBodyOf } from '../../../tla/spec/instanceBody.ts';
+import { spanOf, type Definition } from '../../../tla/spec/syntax.ts';
 import type { XmlElement } from '../../../tla/spec/xml.ts';
 import type { Lint } from '../checkTypes.ts';
-import { isBuiltin, type SpecTerms } from './modelTerms.ts';
+import { isBuiltin, spanKey, type SpecTerms } from './modelTerms.ts';
 
 const actionLevel = 2;
 
@@ -48,6 +49,12 @@ function partOfNext(model: SpecTerms, next: Definition, used: ReadonlySet<string
   });
 }
 
+/** Equal for a definition and the copies that INSTANCE makes of it, whose bodies call originals. */
+function originalKey(definition: Definition | undefined): string | undefined {
+  const body = definition && ownBodyOf(definition);
+  return body && spanKey(spanOf(body));
+}
+
 /** `goals` are used although neither the spec nor the cfg names them. */
 export function omittedActions(model: SpecTerms, goals: readonly string[]): Lint[] {
   const { reader, analysis, cfg } = model;
@@ -68,21 +75,38 @@ export function omittedActions(model: SpecTerms, goals: readonly string[]): Lint
     definition?.kind === 'operator' &&
     definition.level === actionLevel &&
     analysis.operatorDependencies(reader.operator(definition)).variables === allVariables;
+  const calleesOf = (definition: Definition): (Definition | undefined)[] =>
+    [...analysis.reachableOperators(reader.operator(definition).body)].map((id) =>
+      syntax.definition(id),
+    );
   // What follows Next is usually a variant of it, a property or a goal.
-  const candidates = syntax.visible
-    .filter(({ span }) => span.module === next.span.module && span.line < next.span.line)
+  const earlier = syntax.visible.filter(
+    ({ span }) => span.module === next.span.module && span.line < next.span.line,
+  );
+  const wholeKeys = new Set(earlier.filter(isWholeAction).map(originalKey));
+  const candidates = earlier
     .filter(({ id, name }) => !used.has(id) && !cfgWords.has(name) && !name.includes('Next'))
     .filter(isWholeAction)
-    .filter((each) => {
-      const callees = analysis.reachableOperators(reader.operator(each).body);
-      return ![...callees].some((id) => isWholeAction(syntax.definition(id)));
-    });
+    .filter(
+      (each) => !calleesOf(each).some((it) => isWholeAction(it) || wholeKeys.has(originalKey(it))),
+    );
   if (candidates.length === 0) return [];
-  const refersTo = (element: XmlElement, id: string): boolean =>
-    syntax.operator(element)?.id === id || element.children.some((each) => refersTo(each, id));
-  const bodies = [...syntax.definitions].flatMap(({ body }) => body ?? []);
+  const referred = new Set<string | undefined>();
+  const addReferences = (element: XmlElement): void => {
+    referred.add(syntax.operator(element)?.id);
+    for (const each of element.children) addReferences(each);
+  };
+  for (const { body } of syntax.definitions) if (body) addReferences(body);
+  const isUsed = ({ id }: Definition): boolean => used.has(id) || referred.has(id);
+  const usedKeys = new Set(
+    syntax.visible
+      .filter((each) => each.kind === 'operator' && each.level >= actionLevel && isUsed(each))
+      .flatMap(calleesOf)
+      .filter((each) => each !== undefined && !syntax.visible.includes(each))
+      .map(originalKey),
+  );
   return candidates
-    .filter(({ id }) => !bodies.some((body) => refersTo(body, id)))
+    .filter((each) => !isUsed(each) && !usedKeys.has(originalKey(each)))
     .map(({ name, span }) => ({
       span,
       property: name,

@@ -53,19 +53,20 @@ function settling(model: ModelTerms, term: Term, value: boolean): Term | undefin
   );
 }
 
-/** `states` are those of the search, whose first one spares most models from loading the program. */
+/** `states` are those of the engine's search, whose first one spares most models from loading the program. */
 export async function settledProperties(
   model: ModelTerms,
-  states: ReachedStates,
+  states: ReachedStates | undefined,
   loadProgram: () => Promise<Program>,
 ): Promise<Lint[]> {
+  if (states?.size === 0) return [];
   const lints: Lint[] = [];
   const first: Value[] = [];
-  if (states.size > 0) states.read(0, first);
-  for (const property of states.size > 0 ? model.behaviour.temporal : []) {
+  states?.read(0, first);
+  for (const property of model.behaviour.temporal) {
     const predicate = settling(model, withinInstances(property), true);
     const holds = predicate && model.compile(predicate);
-    if (holds?.(first, first) !== true) continue;
+    if (holds === undefined || (states && holds(first, first) !== true)) continue;
     const program = await loadProgram();
     let isSettled = true;
     program.init(() => void (isSettled &&= holds(program.next, program.next) === true));
@@ -74,8 +75,9 @@ export async function settledProperties(
       span: property.term.span,
       property: property.name,
       gap: 'initial-states-only',
+      cause: 'initial',
       message: `every initial state already makes this formula of ${property.name} true, whatever follows`,
-      fix: 'To demand that Q follows whenever P holds, write P ~> Q.',
+      fix: 'To demand it in every state, put [] before it. To demand that Q follows whenever P holds, write P ~> Q.',
     });
   }
   return lints;

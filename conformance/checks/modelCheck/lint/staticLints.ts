@@ -66,13 +66,16 @@ export const fallbackLints: readonly StaticLint[] = [
 const isSameLine = (first: Span, second: Span): boolean =>
   first.module === second.module && first.line === second.line;
 
+/** A second check may settle such a lint, so it neither replaces another kind nor yields to one. */
+const isDoubt = ({ gap }: Lint): boolean => gap === 'initial-states-only';
+
+const explains = (first: Lint, second: Lint): boolean =>
+  isDoubt(first) === isDoubt(second) &&
+  ((second.property !== undefined && first.property === second.property) ||
+    isSameLine(first.span, second.span));
+
 export const unexplained = (lints: readonly Lint[], found: readonly Lint[]): Lint[] =>
-  lints.filter(
-    ({ property, span }) =>
-      !found.some(
-        (each) => (property && each.property === property) || isSameLine(each.span, span),
-      ),
-  );
+  lints.filter((lint) => !found.some((each) => explains(each, lint)));
 
 /** A lint is silent if the engine cannot read its part of the spec. */
 export function unlessUnsupported<T>(work: () => Promise<T>): Promise<T | undefined> | undefined;

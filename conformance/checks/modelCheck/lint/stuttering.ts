@@ -19,7 +19,8 @@ export function unguardedStuttering(model: SpecTerms): Lint[] {
     .map(({ span }) => ({
       span,
       property: deadlockClaim,
-      gap: 'assumed-property',
+      gap: 'ineffective-formula',
+      cause: 'assumed',
       message: 'this step is always enabled, so the check for deadlock cannot fail',
       fix: 'If it is meant to be always enabled, put CHECK_DEADLOCK FALSE in the cfg. Otherwise guard it with the condition for termination.',
     }));

@@ -143,9 +143,6 @@ export function* testSymmetry(
     const caveats = [
       ...(isComplete ? [] : ['a difference elsewhere could hide a violation']),
       ...(isOutOfTime ? ['--checker both takes the time to test more states'] : []),
-      ...(model.behaviour.temporal.length > 0
-        ? ['it can hide a violation of liveness even if it holds']
-        : []),
       ...(initial === undefined ? ['the initial states were too many to test'] : []),
       ...(initial === undefined || (yield* test.isClosed(initial))
         ? []

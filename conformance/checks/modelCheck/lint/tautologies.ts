@@ -95,7 +95,7 @@ export function tautologies(model: SpecTerms, properties: readonly PropertyTerms
     if (value === undefined) return inner;
     const message = `this part of ${property} is ${value} whatever the state`;
     const fix = { tla: 'Look for a forgotten prime, a repeated name, or a mix-up of /\\ and \\/.' };
-    return [{ span: term.span, property, gap: 'tautology', message, fix }];
+    return [{ span: term.span, property, gap: 'ineffective-formula', message, fix }];
   };
   return properties.flatMap(({ name, bodies }) => bodies.flatMap((body) => find(body, name)));
 }

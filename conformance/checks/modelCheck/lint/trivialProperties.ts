@@ -20,7 +20,7 @@ export function constantProperties(model: SpecTerms): Lint[] {
   return [...new Map(constant.map((part) => [part.name, part])).values()].map(({ name, term }) => ({
     span: term.span,
     property: name,
-    gap: 'constant-property',
+    gap: 'ineffective-formula',
     message: `${name} reads no variable, so no behaviour can violate it`,
     fix: 'Check that it refers to the variables, and that the cfg does not replace it.',
   }));

@@ -21,6 +21,7 @@ import {
   errorFailure,
   type SamplingModel,
 } from '../../../tla/engine/entry/sampling.ts';
+import { extractNestedSafety, type Subformula } from '../../../tla/engine/entry/terms.ts';
 import {
   budgetOf,
   evaluationErrorMessage,
@@ -36,6 +37,7 @@ import { followSampledTrace } from '../counterexample.ts';
 import { withConstantArguments } from '../engineCheck.ts';
 import { isModelProblem, modelSource, toCoverage, type Finding } from '../engineSearch.ts';
 import { outcomeFromError } from '../hostedCheck.ts';
+import { ModelTerms } from '../lint/modelTerms.ts';
 import { explainFailure, tlcOptions } from '../tlcSearch.ts';
 import { emptyInitMessage } from '../warnings.ts';
 import { sampleInThreads, totalsOf, type ThreadReport, type ThreadsResult } from './threads.ts';
@@ -137,17 +139,6 @@ async function sample(
   const actionCounts = coverageOf(reached, syntax);
   const coverage = context.options.coverage === false ? [] : actionCounts;
   const finding = finder?.finding ?? verdictWithoutFailure(result, budget, context);
-  const next =
-    'Run without --budget and --steps, with constants small enough to visit every state.';
-  const nextIn = {
-    verify: 'Move it to the cfg of a smaller model that has "mode": "check" in models.json.',
-  };
-  const unchecked = (name: string, reason: string): Gap =>
-    gap('unchecked-property', `the search within a budget ${reason} of ${name}`, {
-      name,
-      next,
-      nextIn,
-    });
   const idle = reached.properties.filter((each) => finding.verdict === 'ok' && !each.evaluations);
   const goals = context.goals?.names.map((name, i) => ({
     name,
@@ -161,10 +152,7 @@ async function sample(
     ...(goals && finding.verdict === 'ok' && { goals }),
     unchecked: model.temporal,
     exceptUpdates: reports.flatMap(({ exceptUpdates }) => exceptUpdates),
-    gaps: [
-      ...model.temporal.map((name) => unchecked(name, 'does not check the temporal part')),
-      ...idle.map(({ name }) => unchecked(name, 'never changed the variables')),
-    ],
+    gaps: [...model.temporal.map(livenessGap), ...idle.map(({ name }) => idleGap(name))],
     notes: [
       reports.some((each) => each.stalledMs) && 'a slow step was abandoned when the search stopped',
       restarts > 0 &&
@@ -172,6 +160,24 @@ async function sample(
     ].filter((note) => note !== false),
   };
 }
+
+const livenessGap = (name: string): Gap =>
+  gap(
+    'unchecked-liveness',
+    `the search within a budget does not check the temporal part of ${name}`,
+    { name },
+  );
+
+/** A step that changes none of its variables satisfies a property without an evaluation. */
+const idleGap = (name: string): Gap =>
+  gap('ineffective-formula', `the search within a budget never changed the variables of ${name}`, {
+    name,
+    next: 'If a step can change them, raise --budget or --steps.',
+    nextIn: {
+      verify:
+        'If a step can change them, raise "steps" under this model’s "search" in models.json.',
+    },
+  });
 
 function sumByName<Key extends string, Row extends Record<Key, number> & { name: string }>(
   reports: readonly ThreadReport[],
@@ -214,6 +220,17 @@ function verdictWithoutFailure(
   return depth > 1 ? { verdict: 'ok' } : unknown('empty', 'No behaviour took a single step.');
 }
 
+/** TLC checks a property such as `\A x \in S : []P` as it checks liveness. */
+async function isQuantifiedSafety(
+  name: string | undefined,
+  context: CheckContext,
+): Promise<boolean> {
+  const { behaviour } = await ModelTerms.load(modelSource(context), context.model.closure);
+  const hasSafety = ({ term }: Subformula): boolean =>
+    [false, true].some((forSteps) => extractNestedSafety(term, forSteps).length > 0);
+  return behaviour.temporal.some((part) => part.name === name && hasSafety(part));
+}
+
 async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<SearchOutcome> {
   const { options, model } = context;
   const found = outcome.search;
@@ -240,6 +257,8 @@ async function confirm(outcome: SearchOutcome, context: CheckContext): Promise<S
       foundBy: 'engine',
     };
   }
+  if (tlc?.kind === 'liveness' && (await isQuantifiedSafety(found.property, context)))
+    return { ...outcome, search: { ...found, checker: 'tlc' }, foundBy: 'engine' };
   const limit = tlc && isStopped(tlc) ? tlc.kind : undefined;
   const kind = options.signal?.aborted ? 'interrupted' : (limit ?? 'disagreement');
   const reason = `TLC has not confirmed what the engine reports: ${found.message}`;

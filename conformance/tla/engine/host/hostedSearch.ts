@@ -569,8 +569,9 @@ export class HostedSearch {
     if (stats.queue > 0)
       gaps.push(
         gap(
-          'search-ended-by-spec',
+          'unchecked-liveness',
           'the spec ended the search early, so temporal properties were checked only in part',
+          { next: 'Remove TLCSet("exit", TRUE) from the spec.' },
         ),
       );
     else if (isVacuous) gaps.push(vacuousLivenessGap());

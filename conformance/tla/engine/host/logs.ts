@@ -80,6 +80,8 @@ export class Logs {
   readonly emptyFiles: string[] = [];
   /** The files with several similar entries, and the arrays with several records. Each may be a log. */
   readonly sources: LogSource[] = [];
+  /** Whether an object that is the content of a file has an array. */
+  hasInnerArray = false;
   /** The first number that is not a 32-bit integer, and the first such number that the spec used. */
   firstTruncated: TruncatedNumber | undefined;
   firstTruncatedUse: TruncatedNumber | undefined;
@@ -119,6 +121,7 @@ export class Logs {
     this.#withoutUse(() => {
       for (const [array, sequence] of arraysIn(object)) {
         const { values } = sequence;
+        this.hasInnerArray = true;
         if (values.length > 1 && values[0] instanceof Fcn) this.sources.push({ file, array });
         if (this.#copies === undefined || values.length === 0) continue;
         const entryAt = (i: number): LogEntry => {

@@ -11,7 +11,7 @@
 
 import { parseCfg } from '../../spec/cfg.ts';
 import type { SpecSyntax } from '../../spec/syntax.ts';
-import { readBehaviour, type Property } from '../behaviour.ts';
+import { readBehaviour, withNestedSafety, type Property } from '../behaviour.ts';
 import { bindArgument } from '../compile/bindings.ts';
 import type { Compiler } from '../compile/compiler.ts';
 import { rootScope, type Scope } from '../compile/scope.ts';
@@ -126,7 +126,7 @@ export async function compileSamplingModel(
 ): Promise<SamplingModel> {
   const cfg = parseCfg(source.cfgText);
   const { reader, variables, c, writer } = searchWriterFor(syntax, cfg, replacements);
-  const behaviour = readBehaviour(reader, cfg);
+  const behaviour = withNestedSafety(readBehaviour(reader, cfg));
   const { initial, next, unsupportedFeatures } = behaviour;
   if (unsupportedFeatures.length > 0) throw new UnsupportedError(unsupportedFeatures[0]!);
   if (next === undefined || initial.length === 0)

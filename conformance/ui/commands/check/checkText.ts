@@ -132,7 +132,9 @@ function summaryLines(run: CheckRun, result: ModelResult): string[] {
   if (run.search) lines.push(...skippedTexts(run.search).map((text) => `  ${text}`));
   if (run.search?.repeat !== undefined && run.search.repeatSteps.length > 1)
     lines.push('  in the repeat command below, --steps lists the steps of each worker');
-  const isTlcOnly = listedGapsOf(run, result).some(({ id }) => id === 'tlc-only');
+  const isTlcOnly =
+    run.secondOpinion?.status !== 'agreed' &&
+    listedGapsOf(run, result).some(({ id }) => id === 'tlc-only');
   // Among the gaps or in the message, the second opinion has already been given.
   if (run.secondOpinion && !isTlcOnly && !isUnconfirmed(run))
     lines.push(`  ${secondOpinionText(run.secondOpinion)}`);

@@ -28,6 +28,7 @@ import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import { Cache } from '../../../base/cache/cache.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { unknownNameGaps } from '../../../checks/modelCheck/unknownNames.ts';
 import { findSourceGaps } from '../../../tla/tlc/sourceGaps.ts';
 import { ignoredSettingGaps } from '../../../project/config/flagModel/ignoredSettingGaps.ts';
 import type { CommandContext } from '../command.ts';
@@ -104,9 +105,12 @@ export async function runProve(
         cfg,
         flags.assume,
       );
-      const sourceGaps = await findSourceGaps(input.source);
+      const sourceGaps = [
+        ...(await findSourceGaps(input.source)),
+        ...unknownNameGaps(input.cfg, { module, cfg, libraryPaths }),
+      ];
       const invariants = [...new Set(flags.invariant)];
-      const properties = [...new Set(flags.property ?? defaultProperties(input.cfg, invariants))];
+      const properties = [...new Set(flags.property ?? defaultProperties(input, invariants))];
       const { lemma: lemmas, rlimit } = flags;
       const uses = Object.fromEntries(flags.uses ?? []);
       const own = { ...input, invariants, lemmas, properties, scope, uses, rlimit };

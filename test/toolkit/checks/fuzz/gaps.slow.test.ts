@@ -263,9 +263,9 @@ GoalBusy == node["a"].mode = "Busy"
       view: ({ applied }) => ({ applied, mode: applied.length > 0 ? 'Busy' : 'Idle' }),
     });
     expect(keysOf(await run(cluster, { from: toy.root, rules: './Idle.tla' }))).toEqual([
-      'tautology:Unprimed',
-      'unrelated-subscript:Timed',
-      'unknown-string:Single',
+      'ineffective-formula:Unprimed',
+      'ineffective-formula:Timed',
+      'ineffective-formula:Single',
     ]);
   });
 });

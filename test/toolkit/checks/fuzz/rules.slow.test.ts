@@ -192,7 +192,8 @@ GoalTwoRestarts == restarts = 2`;
 
   async function loadOwn(cfg: string, fields: string, reach: string[] = []): Promise<Rules> {
     const spec = await writeModule('Mine', body);
-    await writeFile(spec.replace(/tla$/, 'cfg'), `CONSTANTS Limit = 3 Busy = busy\n${cfg}`);
+    const limit = cfg.includes('Limit =') ? '' : 'Limit = 3';
+    await writeFile(spec.replace(/tla$/, 'cfg'), `CONSTANTS ${limit} Busy = busy\n${cfg}`);
     return load(spec, fields, { reach });
   }
   const cfg = 'INVARIANT SmallItems PROPERTY IdleAfterRestart';

@@ -74,7 +74,8 @@ describe.skipIf(!hasJava)('an override', { timeout: 300_000 }, () => {
     ],
   ])('%s (%s, %s) is %s', async (_, sections, constants, kind) => {
     const model = new SpecTerms(await loadSyntax(source), parseCfg(cfgOf(sections, constants)));
-    expect(bypassedOverrides(model, [])).toMatchObject([{ gap: `${kind}-override` }]);
+    const gap = kind === 'partial' ? 'replaced-definition' : 'bypassed-override';
+    expect(bypassedOverrides(model, [])).toMatchObject([{ gap }]);
   });
 
   it('warns that a substitute which calls the original would call itself', async () => {
@@ -94,7 +95,7 @@ describe.skipIf(!hasJava)('an override', { timeout: 300_000 }, () => {
       { gap: 'bypassed-override', property: 'Fits', span: { module: 'Dial', line: 7 } },
     ]);
     expect(new RuleLints(syntax, cfg, [], []).gaps(true)).toMatchObject([
-      { id: 'bypassed-override', name: 'Fits', isFatal: true },
+      { id: 'bypassed-override', name: 'Fits' },
     ]);
   });
 });

@@ -54,10 +54,3 @@ it('warns that a constraint bounds the search', () => {
     'not checked against any PROPERTY',
   );
 });
-
-it('warns that a constant that is assigned twice takes the last value', () => {
-  expect(warningsFor('CONSTANTS Top = 5 Top = 2')).toEqual([
-    'the cfg gives Top more than once: TLC took the last, 2',
-  ]);
-  expect(warningsFor('CONSTANTS Top = 5 CONSTANT Top = 5')).toEqual([]);
-});

@@ -99,7 +99,7 @@ describe.skipIf(!hasStableTlc)('the engine', { timeout: 120_000 }, () => {
     { tags: 'full' },
     async (next, checker, isGap) => {
       const result = await check(`CHECK_DEADLOCK FALSE NEXT ${next}`, { checker });
-      expect([result.verdict, gapsOf(result).includes('ineffective-except')]).toEqual([
+      expect([result.verdict, gapsOf(result).includes('ineffective-formula')]).toEqual([
         'ok',
         isGap,
       ]);

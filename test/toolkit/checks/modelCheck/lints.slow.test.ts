@@ -345,11 +345,11 @@ BossLow == load[Boss] < 2`,
     expect(marked(result, /^SYMMETRY Same is false/)).toEqual([cause]);
   });
 
-  it('is never confirmed for liveness', { tags: 'full' }, async () => {
+  it('is not used for liveness', { tags: 'full' }, async () => {
     const { symmetry } = await check(cfg('SPECIFICATION Fair PROPERTY Fills'), { checker: 'both' });
     expect(symmetry).toMatchObject({
-      status: 'partial',
-      detail: expect.stringMatching(/liveness/),
+      status: 'dropped',
+      detail: expect.stringMatching(/temporal property/),
     });
   });
 

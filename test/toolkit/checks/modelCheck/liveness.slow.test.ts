@@ -119,6 +119,6 @@ describe.skipIf(!hasJava)('temporal properties', { timeout: 180_000 }, () => {
     expect((await check('Weak PROPERTY Counted', alone)).verdict).toBe('ok');
     const result = await check('Weak PROPERTY Counted');
     expect(result.secondOpinion).toMatchObject({ status: 'agreed', tlcOnly: ['Counted'] });
-    expect(gapIds(result)).toContain('unconfirmed-liveness');
+    expect(gapIds(result)).toContain('tlc-only');
   });
 });

@@ -82,7 +82,7 @@ const gapsOf = ({ findings }: ReportedCheck): string[] =>
 const usual = 'CONSTANT Max = 3 SPECIFICATION Spec INVARIANT InRange';
 
 it('the bounds of a claim are the constants and constraints that apply', () => {
-  const cfg = 'CONSTANTS N = 1 N = 2 a = a S = {a, "b , c"} F <- G CONSTRAINT Small';
+  const cfg = 'CONSTANTS N = 2 N = 2 a = a S = {a, "b , c"} F <- G CONSTRAINT Small';
   expect(boundsOf(parseCfg(cfg))).toBe('N = 2, S = {a, "b , c"}, F <- G, CONSTRAINT Small');
 });
 
@@ -105,34 +105,40 @@ describe.skipIf(!hasJava)('the findings of a model check', { timeout: 120_000 },
 
   it.each([
     ['CONSTANT Max = 3 SPECIFICATION Spec CHECK_DEADLOCK FALSE', ['no-property']],
-    [`${usual} PROPERTY Empty`, ['initial-states-only:Empty']],
     [`${usual} PROPERTY Empty CONSTANT Empty <- Fills`, ['replaced-definition:Empty']],
-    [`CONSTANT Max = 4 ${usual}`, ['repeated-constant:Max']],
-    [`${usual} PROPERTY Grows`, ['tautology:Grows']],
-    [`${usual} NotBoth`, ['tautology:NotBoth']],
-    [`${usual} PROPERTY Never`, ['unrelated-subscript:Never']],
-    [`${usual} PROPERTY Once`, ['initial-states-only:Once']],
-    [`${usual} PROPERTY IfAlways`, ['initial-states-only:IfAlways']],
-    [`${usual} PROPERTY Recovers`, ['initial-states-only:Recovers']],
-    [`${usual} Positive`, ['constant-property:Positive']],
+    [`${usual} PROPERTY Grows`, ['ineffective-formula:Grows']],
+    [`${usual} NotBoth`, ['ineffective-formula:NotBoth']],
+    [`${usual} PROPERTY Never`, ['ineffective-formula:Never']],
+    [`${usual} PROPERTY Once`, ['ineffective-formula:Once']],
+    [`${usual} PROPERTY IfAlways`, ['ineffective-formula:IfAlways']],
+    [`${usual} PROPERTY Recovers`, []],
+    [`${usual} Positive`, ['ineffective-formula:Positive']],
     [`${usual} Rests`, ['suspect-formula']],
     [`${usual} Overflow`, ['false-premise:Overflow']],
-    [`${usual} CONSTANT Maximum = 4`, ['ignored-constant']],
+    [`${usual} CONSTANT Maximum = 4`, ['ignored-setting']],
     [`${usual} VIEW InRange`, ['action-never-taken:Drain', 'view-assumed:InRange']],
     [`${usual} CONSTRAINT InRange`, []],
     [`${usual} CONSTRAINT InRange PROPERTY Fills`, ['constrained-liveness']],
     [`${usual.replace('3', '2')} CHECK_DEADLOCK FALSE`, ['action-never-taken:Drain']],
-    [usual.replace('Spec', 'Idling'), ['assumed-property:deadlock freedom']],
+    [usual.replace('Spec', 'Idling'), ['ineffective-formula:deadlock freedom']],
     [`${usual.replace('Spec', 'Idling')} CHECK_DEADLOCK FALSE`, []],
     [usual.replace('Spec', 'Ending'), []],
-    [usual.replace('Spec', 'Assuming'), ['ignored-conjunct']],
-    [`${usual.replace('Spec', 'Unfair')} PROPERTY Fills`, ['vacuous-liveness']],
+    [usual.replace('Spec', 'Assuming'), ['ineffective-formula']],
   ])('of %s have the gaps %j, which fail only a strict project', async (cfg, gaps) => {
     const result = await check(cfg, { coverage: false });
     expect(gapsOf(result)).toEqual(gaps);
     expect(concludeModel(result)).toMatchObject({ verdict: 'ok', exitCode: 0 });
     const hasFact = gaps.some((id) => id !== 'suspect-formula');
     expect(concludeModel(result, { strict: true }).exitCode).toBe(hasFact ? 4 : 0);
+  });
+
+  it.each([
+    [`${usual} PROPERTY Empty`, 'initial-states-only:Empty'],
+    [`${usual.replace('Spec', 'Unfair')} PROPERTY Fills`, 'vacuous-liveness'],
+  ])('of %s have the gap %s, which blocks every project', async (cfg, gap) => {
+    const result = await check(cfg, { coverage: false });
+    expect(gapsOf(result)).toEqual([gap]);
+    expect(concludeModel(result).exitCode).toBe(4);
   });
 
   it.each([

@@ -132,7 +132,7 @@ describe.skipIf(!hasJava)('an action that only calls a helper', { timeout: 120_0
 describe.skipIf(!hasJava)('the gap of a lint', { timeout: 120_000 }, () => {
   it('gives the fix as its only advice, and is not repeated as a warning', async () => {
     const { findings, caveats, lints } = await check('Idling');
-    const gap = findings.gaps.find(({ id }) => id === 'assumed-property')!;
+    const gap = findings.gaps.find(({ id }) => id === 'ineffective-formula')!;
     expect(gapText(gap).match(/(?:fix|next): .*/g)).toEqual([`next: ${lints[0]!.fix}`]);
     expect(gap.next).toContain('CHECK_DEADLOCK FALSE');
     expect(problemsAmong(caveats).find(({ kind }) => kind === 'lint')?.restatesGap).toBe(true);

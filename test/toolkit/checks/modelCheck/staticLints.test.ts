@@ -89,11 +89,11 @@ const cfgOf = (text: string, banned = '{bob}') =>
 describe.skipIf(!hasJava)('without a search', { timeout: 120_000 }, () => {
   it.each([
     ['SPECIFICATION Spec INVARIANTS Inv Allowed PROPERTIES Live Whenever', []],
-    ['SPECIFICATION Wishful PROPERTY Live', ['assumed-property:Live']],
-    ['SPECIFICATION Wishful PROPERTY Spec', ['assumed-property:Spec']],
-    ['INIT Init NEXT Filtered INVARIANT Small', ['assumed-property:Small']],
+    ['SPECIFICATION Wishful PROPERTY Live', ['ineffective-formula:Live']],
+    ['SPECIFICATION Wishful PROPERTY Spec', ['ineffective-formula:Spec']],
+    ['INIT Init NEXT Filtered INVARIANT Small', ['ineffective-formula:Small']],
     ['INIT Init NEXT Typed INVARIANT Small', []],
-    ['SPECIFICATION Spec PROPERTY Both', ['unrelated-subscript:Both']],
+    ['SPECIFICATION Spec PROPERTY Both', ['ineffective-formula:Both']],
     ['INIT Init NEXT Take INVARIANT Small', ['omitted-action:Count']],
     ['SPECIFICATION Spec CONSTANT Take <- Count', ['replaced-definition:Take']],
     ['SPECIFICATION Spec CONSTANT Room <- OldRoom', []],
@@ -115,14 +115,14 @@ describe.skipIf(!hasJava)('without a search', { timeout: 120_000 }, () => {
   it.each(['{bop}', '{ann, "bop"}'])('%s has a value that is in no state', async (banned) => {
     const cfg = cfgOf('SPECIFICATION Spec INVARIANT Allowed', banned);
     expect(staticLints({ source, syntax: await loadSyntax(source), cfg })).toMatchObject([
-      { gap: 'unknown-string', property: 'Allowed' },
+      { gap: 'ineffective-formula', property: 'Allowed' },
     ]);
   });
 
   it.each([
     ['NEXT Typed', []],
     ['NEXT Typed PROPERTIES Live Both', ['unproved-property:Live']],
-    ['NEXT Filtered', ['assumed-property:Small']],
+    ['NEXT Filtered', ['ineffective-formula:Small']],
     ['NEXT Count', ['omitted-action:Take']],
     ['NEXT Next CONSTANT Room <- OldRoom', ['replaced-definition:Room']],
   ])('a proof with %s has the gaps %j', async (text, expected) => {
@@ -136,7 +136,7 @@ describe.skipIf(!hasJava)('without a search', { timeout: 120_000 }, () => {
 
   it.each([
     ['SPECIFICATION Spec CONSTANT Strict = TRUE', 'Min', []],
-    ['SPECIFICATION Spec CONSTANT Strict = TRUE', 'Max', ['hidden-assumption:Max']],
+    ['SPECIFICATION Spec CONSTANT Strict = TRUE', 'Max', ['fixed-constant:Max']],
     ['SPECIFICATION Spec CONSTANT Strict = True', 'Min', ['suspect-formula:']],
     ['INIT Init NEXT Next CONSTANT Strict = TRUE', 'Min', ['omitted-action:Reset']],
   ])('a proof with %s for any %s has the gaps %j', async (text, open, expected) => {
@@ -155,8 +155,8 @@ describe.skipIf(!hasJava)('without a search', { timeout: 120_000 }, () => {
 });
 
 it.each([
-  ['Merged', ['ignored-text']],
-  ['Twice', ['ignored-text']],
+  ['Merged', ['ineffective-formula']],
+  ['Twice', ['ineffective-formula']],
   ['Nested', []],
   ['NaturalsInduction', []],
 ])('the text of %s has the gaps %j', async (name, expected) => {

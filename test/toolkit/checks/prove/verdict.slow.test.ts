@@ -9,6 +9,7 @@ import { prove } from '../../../../conformance/checks/prove/prove.ts';
 import type { ProofRequest } from '../../../../conformance/checks/prove/request.ts';
 import type { ProofTools } from '../../../../conformance/checks/prove/run.ts';
 import { openSolver } from '../../../../conformance/checks/prove/solver/solver.ts';
+import { specGaps } from '../../../../conformance/checks/prove/specGaps.ts';
 import { proveOutcome } from '../../../../conformance/report/outcomes/proveOutcome.ts';
 import {
   proveReportSchema,
@@ -39,11 +40,15 @@ async function outcomeOf(
   // A scope lists either the constants that keep their cfg values (`fixed`) or those that are
   // arbitrary (`any`).
   const defaults = { invariants: ['Inv'], properties: ['Bounded'], scope: { fixed: [] } };
-  const proof = await prove({ ...input, ...defaults, ...request }, { solver, cache, ...tools });
-  const outcome = proveOutcome(files, proof.report);
-  const { report, cases, exitCode } = outcome;
+  const whole = { ...input, ...defaults, ...request };
+  const proof = await prove(whole, { solver, cache, ...tools });
+  const outcome = proveOutcome(files, proof.report, {
+    sourceGaps: specGaps(whole, proof.report),
+    hasPropertyFlag: request.properties !== undefined,
+  });
+  const { report, cases } = outcome;
   expect(proveReportSchema.parse(report)).toEqual(report);
-  expect(cases.every(({ verdict }) => verdict === 'passed')).toBe(exitCode === 0);
+  expect(cases.every(({ verdict }) => verdict === 'passed')).toBe(proof.verdict === 'proved');
   return { report: report as ProveReport, text: outcomeText(outcome, true) };
 }
 
@@ -166,12 +171,12 @@ Agreement == \A v, w \in Value : IsBacked(v) /\ IsBacked(w) => v = w
     expect(text).toMatch(/Bounded +fixed: Small[^]*exit 1/);
   });
 
-  it('is not prevented by a counterexample that exists only with the cfg’s override', async () => {
+  it('is inconclusive if a counterexample exists only with the cfg’s override', async () => {
     const text = await proveAndReport(
       { scope: { any: ['Count'] } },
       bucketCfg({ extraEntries: 'Count <- Bit' }),
     );
-    expect(text).toMatch(/not with the cfg’s overrides[^]*with the original Count[^]*exit 0/);
+    expect(text).toMatch(/\[cfg-outside-proof\] .*not with the cfg’s overrides[^]*exit 4/);
   });
 });
 
@@ -317,7 +322,7 @@ describe.skipIf(!hasJava)('a timeout', () => {
     });
     expect(report).toMatchObject({
       result: 'proved',
-      gaps: [{ id: 'action-not-shown-enabled', name: 'Take' }],
+      gaps: [{ id: 'action-never-taken', name: 'Take' }],
     });
   });
 

@@ -38,8 +38,14 @@ Next == Moves
 Flagged == Flag /\ Up(1)
 Guarded == (\A n \in {1, 2} : Guard(n)) /\ Up(1)`;
 
-export const cfgOf = (constants: string, sections = 'NEXT Next'): string =>
-  `INIT Init\n${sections}\nCHECK_DEADLOCK FALSE\nCONSTANTS K = 0 Expected = 0 Guard <- Either\n${constants}\n`;
+/** A constant may have only one entry, so one in `constants` replaces its default. */
+export function cfgOf(constants: string, sections = 'NEXT Next'): string {
+  const words = constants.split(' ');
+  const defaults = ['K = 0', 'Expected = 0', 'Guard <- Either'].filter(
+    (entry) => !words.includes(entry.split(' ')[0]!),
+  );
+  return `INIT Init\n${sections}\nCHECK_DEADLOCK FALSE\nCONSTANTS ${defaults.join(' ')}\n${constants}\n`;
+}
 
 const results: [title: string, constants: string, result: number][] = [
   ['yields to an INSTANCE', 'K <- Two', 21],
@@ -47,11 +53,7 @@ const results: [title: string, constants: string, result: number][] = [
   ['may be an operator of a standard module', 'Shift <- +', 5],
   ['of a definition takes the value of its substitute', 'Offset <- Two Two = 7', 8],
   ['of a constant takes the value of its substitute', 'K <- Two Two = 7', 71],
-  ['of a definition prevails over a later value', 'Offset <- Two Offset = 7', 3],
-  ['of a constant prevails over a later value', 'K <- Two K = 7', 21],
-  ['yields to a later one', 'Offset <- Two Offset <- Three', 4],
   ['within a module does not affect a substitute', 'Total <- Unit Unit <- [Inner] Triple', 6],
-  ['within a module yields to a later one', 'Unit <- [Inner] Double Unit <- [Inner] Triple', 3],
   ['within a module yields to one in the root', 'Unit <- Double Unit <- [Inner] Triple', 2],
   ['within a module follows one in the root', 'Unit <- [Inner] Double Double <- Triple', 3],
   ['within a module reaches a module that it extends', 'Unit <- [Overridden] Triple', 3],

@@ -9,7 +9,6 @@ import { UnsupportedError } from '../../../../conformance/tla/engine/errors.ts';
 import { explore } from '../../../../conformance/tla/engine/explore.ts';
 import { readProgram } from '../../../../conformance/tla/engine/readProgram.ts';
 import { FALSE, TRUE } from '../../../../conformance/tla/smt/logic/expr.ts';
-import { resolveOverride } from '../../../../conformance/tla/spec/behaviourSpec.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { runTlc } from '../../../../conformance/tla/tlc/run.ts';
 import { hasJava } from '../../tlcPresent.ts';
@@ -47,10 +46,12 @@ describe.skipIf(!hasJava)('an override', () => {
     expect(new SymbolicSpec(spec.syntax, cfg).holds('Never')).toBe(FALSE);
   });
 
-  it('yields to a later one in the modules that are generated for TLC too', () => {
-    const cfg = parseCfg(cfgOf('Next <- Guarded Next <- Flagged'));
-    expect(resolveOverride(spec.syntax, spec.syntax.named('Next')!, cfg).name).toBe('Flagged');
-  });
+  it.each(['Offset <- Two Offset = 7', 'Unit <- [Inner] Double Unit <- [Inner] Triple'])(
+    'is refused beside another of the same name: %s',
+    (constants) => {
+      expect(() => parseCfg(cfgOf(constants))).toThrow('the cfg gives both');
+    },
+  );
 
   it('is refused if its substitute is overridden in turn', { tags: 'full' }, async () => {
     const cfg = cfgOf('Offset <- Two Two <- Three');

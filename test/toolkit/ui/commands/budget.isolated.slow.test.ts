@@ -81,8 +81,10 @@ describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
       });
       expect(new Set(report.claims!.map(({ scope }) => scope))).toEqual(new Set(['sampled']));
       expect(report.search!.skipped).toBeGreaterThan(0);
-      const unchecked = report.gaps!.filter(({ id }) => id === 'unchecked-property');
-      expect(unchecked.map(({ name }) => name)).toEqual(['Arrives', 'KeyIsKept']);
+      expect(report.gaps).toMatchObject([
+        { id: 'unchecked-liveness', name: 'Arrives' },
+        { id: 'ineffective-formula', name: 'KeyIsKept' },
+      ]);
       expect(await run(report.search!.repeat!)).toMatchObject({
         cached: false,
         search: report.search,
@@ -112,7 +114,7 @@ describe.skipIf(!hasJava)('check within a budget', { timeout: 120_000 }, () => {
 
   it('reports an update that never took effect', async () => {
     const { gaps } = await check('NEXT Rekey INVARIANT Inside', '--steps 200 --workers 1');
-    expect(gaps!.filter(({ id }) => id === 'ineffective-except')).toHaveLength(1);
+    expect(gaps!.filter(({ id }) => id === 'ineffective-formula')).toHaveLength(1);
   });
 
   it('has TLC confirm a false ASSUME', async () => {

@@ -232,9 +232,10 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['CHECK_DEADLOCK FALSE', [9, 0], 1, 0],
     ['CHECK_DEADLOCK FALSE', [9], 1, 0],
     ['CHECK_DEADLOCK FALSE', [1, 2, 0], 0, 3],
-    ['INVARIANT NotDone', [1, 2, 0], 0, 3],
+    // Only a declaration makes a false invariant the end of the log.
+    ['INVARIANT NotDone', [1, 2, 0], 4, 3],
     ['INVARIANT NotDone', [1, 2, 9], 1, 2],
-    ['INVARIANT Unfinished', [1, 2], 0, 2],
+    ['INVARIANT Unfinished', [1, 2], 4, 2],
     ['INVARIANT NoLarge', [1, 2], 1, 1],
     ['INVARIANT LoggedSmall', [1, 2], 1, 1],
     ['INVARIANT NotDone Small', [1, 2], 1, 2],
@@ -253,7 +254,9 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
   );
 
   it('searches depth-first, and takes the deadlock after the last line for a match', async () => {
-    const report = await check('SPECIFICATION Guess', logOf(...Array<number>(25).fill(1)));
+    const report = await check('SPECIFICATION Guess', logOf(...Array<number>(25).fill(1)), {
+      specKind: 'trace',
+    });
     expect(report).toMatchObject({ exitCode: 0, log: { matched: 25 } });
     expect(report.distinct).toBeLessThan(2 ** 15);
   });
@@ -273,11 +276,15 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     expect([report.kind, report.rejection]).toEqual([kind, undefined]);
   });
 
-  it('is a design if it copies the entries', { tags: 'full' }, async () => {
-    const report = await check('SPECIFICATION Copying CHECK_DEADLOCK FALSE', logOf(1, 9));
-    expect([report.exitCode, report.log, report.warnings]).toEqual([0, undefined, []]);
-    expect(report.specKind).toEqual({ kind: 'design', isDeclared: false });
-  });
+  it(
+    'is taken for a design if it copies the entries, but cannot pass a wrong log as one',
+    { tags: 'full' },
+    async () => {
+      const report = await check('SPECIFICATION Copying CHECK_DEADLOCK FALSE', logOf(1, 9));
+      expect([report.exitCode, report.log, report.warnings]).toEqual([4, undefined, []]);
+      expect(report.specKind).toEqual({ kind: 'design', isDeclared: false });
+    },
+  );
 
   it.each([
     ['Copying CHECK_DEADLOCK FALSE', [1, 9], 1, 1],
@@ -319,7 +326,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     [[1, 2, 3], 0, undefined],
     [[1, 2, 4], 1, 3],
   ])('follows the log %j that a variable holds', async (log, exitCode, line) => {
-    const report = await check('SPECIFICATION Consume', logOf(...log));
+    const report = await check('SPECIFICATION Consume CHECK_DEADLOCK FALSE', logOf(...log));
     expect([report.exitCode, report.rejection?.event.line]).toEqual([exitCode, line]);
   });
 
@@ -346,7 +353,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
 
   it.each([
     ['Jobs', 'deadlock'],
-    ['Cycle', null],
+    ['Cycle', 'gap'],
   ])('checks %s, which only takes data from a file, as a design', async (name, kind) => {
     const report = await check(`SPECIFICATION ${name} POSTCONDITION True`, logOf(1, 2, 1));
     expect([report.kind, report.log]).toEqual([kind, undefined]);
@@ -410,7 +417,8 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['Causal', '{"p":"b","c":{"a":2,"b":1}}\n{"p":"a","c":{"a":2}}\n{"p":"a","c":{"a":1}}'],
   ])('evaluates %s', async (cfg, log) => {
     const report = await check(`INVARIANT Stop POSTCONDITION ${cfg}`, log);
-    expect(report).toMatchObject({ exitCode: 0, exhaustive: false });
+    // The postcondition holds, but the exit leaves states unexplored.
+    expect(report).toMatchObject({ kind: 'gap', exhaustive: false, ...withGap('unfinished') });
   });
 
   it.each([
@@ -432,7 +440,7 @@ describe.skipIf(!hasStableTlc)('a trace spec', () => {
     ['Strong PROPERTY NoJump CONSTRAINT Small', { exitCode: 1, property: 'NoJump' }],
     ['Strong PROPERTY AllWithin', { exitCode: 0, warnings: [] }],
     ['Strong PROPERTY Live CONSTRAINT Small', withGap('vacuous-liveness')],
-    ['Weak PROPERTY Live INVARIANT Stop', withGap('search-ended-by-spec')],
+    ['Weak PROPERTY Live INVARIANT Stop', withGap('unfinished')],
     ['Assuming PROPERTY Live', { kind: 'unsupported' }],
     ['Ring INVARIANT Queued', { exitCode: 0 }],
     ['Ring INVARIANT Own', { kind: 'invariant' }],

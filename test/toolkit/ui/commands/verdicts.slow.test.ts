@@ -151,13 +151,12 @@ Spec == Init /\\ [][Next]_<<said, heard>> /\\ Fair
 Arrives == \\A w \\in Word : (said = w) ~> (\\A n \\in Node : heard[n] = w)
 Same == Permutations(Node) \\union Permutations(Word)`;
 
-  it('under SYMMETRY gives an unknown verdict instead of a violation', async () => {
+  it('does not arise under SYMMETRY, which a check of liveness leaves out', async () => {
     const cfg = `SPECIFICATION Spec\nCONSTANTS Node = {a, b}\nWord = {v, w}
 PROPERTY Arrives\nSYMMETRY Same\nCHECK_DEADLOCK FALSE\n`;
     const result = await check('Gossip', { text: gossipSpec, cfg });
-    expect([result.verdict, result.kind]).toEqual(['unknown', 'doubtful']);
-    expect(result.search.message).toMatch(/under SYMMETRY are not reliable/);
-    expect(conclude(result.findings).exitCode).toBe(4);
+    expect(result.symmetry?.status).toBe('dropped');
+    expect(conclude(result.findings).exitCode).toBe(0);
   });
 
   it(
