@@ -25,6 +25,7 @@ export const bindBulkhead = (bulkhead: Library): RunningBinding<Subject> => ({
   spec: 'cockatiel/Bulkhead.tla',
   model: 'cockatiel/Bulkhead.cfg',
   deterministic: true,
+  overlap: { caller: 'c' },
   // The spec's `woken`, the waiter that just got a free slot, cannot be observed from outside.
   hidden: ['woken'],
   // The spec also lets a new call overtake that waiter, which the library need not do.

@@ -15,6 +15,7 @@ export const pool: RunningBinding<Subject> = {
   spec: 'generic-pool/Pool.tla',
   model: 'generic-pool/Pool.cfg',
   deterministic: true,
+  overlap: { caller: 'c' },
   // The spec allows any idle resource, and the pool always picks the oldest.
   refines: true,
   start: ({ Clients, Max }) => {

@@ -18,6 +18,7 @@ export const bindBreaker = (Library: typeof Breaker): RunningBinding<Subject> =>
   spec: 'opossum/Breaker.tla',
   model: 'opossum/Breaker.cfg',
   deterministic: true,
+  overlap: { caller: 'c' },
   // The spec's `trial`, the call that probes a half-open breaker, cannot be observed from outside.
   hidden: ['trial'],
   start: (_constants, _initial, runtime) => {

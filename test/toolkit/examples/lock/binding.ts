@@ -8,6 +8,7 @@ export const lock = defineRunningBinding<Locks>({
   name: 'lock',
   spec: 'Lock.tla',
   model: 'Lock.cfg',
+  overlap: { caller: 'c' },
   start: ({ Clients }) => startLocks(Clients as Set<string>),
   observe: async ({ server, clients }) => {
     for (const client of clients.values()) await client.settle();
