@@ -74,6 +74,11 @@ export class ScheduleTriage<S> {
     return { ...result, failure: undefined };
   }
 
+  /** Whether a failure is a known bug, or also occurs without its overlaps. */
+  async hasOtherCause(found: RunResult<S>): Promise<boolean> {
+    return this.knownBug(found) !== undefined || (await this.sequentialCause(found)) !== undefined;
+  }
+
   private async record(found: RunResult<S>, waiver: Waiver | undefined): Promise<void> {
     const { distinct, runner } = this;
     const known = this.knownBug(found);

@@ -1,4 +1,5 @@
 /** Tests what replay says about how a binding takes its parameters, and about what it returns. */
+import assert from 'node:assert';
 import { describe, expect, it } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { ModelFacts } from '../../../../conformance/checks/modelCheck/modelGraph.ts';
@@ -97,7 +98,7 @@ describe('a failure that the binding causes', () => {
     ['Take returned null', withTake((s: State, args: Args) => take(s, args) ?? null)],
     ['returned its input', withTake((s: State, args: Args) => take(s, args) ?? s)],
     [
-      'must return undefined, so catch',
+      'catch only it in the binding and return undefined',
       withTake((s: State, args: Args) => take(s, args) ?? fail()),
     ],
     ['an object without owner', withTake((s: State, args: Args) => take(s, args) && { seen: [] })],
@@ -113,6 +114,11 @@ describe('a failure that the binding causes', () => {
     ['return a Set', { ...pure, view: (s: State) => s }],
   ])('is explained: %s', async (advice, binding) => {
     expect(await textOf(binding)).toContain(advice);
+  });
+
+  it('is not advised to catch a failed assertion', async () => {
+    const asserting = withTake((s: State, args: Args) => take(s, args) ?? assert.fail('busy'));
+    expect(await textOf(asserting)).not.toContain('catch');
   });
 
   it('does not arise from an optional argument', async () => {

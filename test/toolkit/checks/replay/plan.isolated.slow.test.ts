@@ -5,6 +5,8 @@ import { graphOf } from '../../../../bench/modelGraph.ts';
 import type { Runtime } from '../../../../conformance/base/runtime/runtime.ts';
 import type { CodeBinding } from '../../../../conformance/checks/replay/driver.ts';
 import { replay } from '../../../../conformance/checks/replay/replay.ts';
+import { Planner } from '../../../../conformance/checks/replay/schedules/plan.ts';
+import type { Claim } from '../../../../conformance/checks/replay/schedules/sources.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { scheduleCoverageLine } from '../../../../conformance/report/text/scheduleText.ts';
 import { mergeScheduleCoverage } from '../../../../conformance/results/replay/scheduleCoverage.ts';
@@ -181,4 +183,28 @@ describe('a search without a spec', { timeout: 60_000 }, () => {
     expect(verdict).toBe('ok');
     expect(gaps!.map(({ next }) => next)).toContainEqual(expect.stringContaining('--steps 10000'));
   });
+});
+
+it.each([
+  [true, 0],
+  [false, 20],
+])('goes beyond its budget only for a claim that is required: %s', async (isRequired, left) => {
+  const meter = { calls: 0, disturbedRuns: 1 };
+  const claim: Claim = {
+    name: 'initialRaces',
+    get pendingTasks() {
+      return 30 - meter.calls;
+    },
+    callsNeeded: 0,
+    callsToFinish: 0,
+    next: () => ({ run: async () => void (meter.calls += 1) }),
+  };
+  const planner = new Planner(
+    { claims: [claim], hunts: [] },
+    10,
+    meter,
+    isRequired ? claim : undefined,
+  );
+  while (await planner.runNext((task) => task.run().then(() => true)));
+  expect(claim.pendingTasks).toBe(left);
 });

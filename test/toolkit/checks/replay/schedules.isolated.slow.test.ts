@@ -642,7 +642,7 @@ it('blocks if a call that has to wait holds up one that the model enables', asyn
     { holder: '' },
     {
       'Lock(c)': ({ holder }, c) => holder === '' && { holder: c },
-      'Unlock(c)': ({ holder }, c) => holder === c && { holder: '' },
+      Ping: () => ({}),
     },
   );
   const never = new Promise(() => undefined);
@@ -654,13 +654,11 @@ it('blocks if a call that has to wait holds up one that the model enables', asyn
         memory.isWaiting = holdsUpOthers;
         return never;
       },
-      async Unlock({ db, memory }, c) {
-        if ((await db.read()).holder !== c) return false;
-        return memory.isWaiting ? never : db.write({ holder: '' }, { holder: c });
-      },
+      Ping: ({ db, memory }) => (memory.isWaiting ? never : db.read()),
     };
     const overlap = { caller: 'c', faults: 0 };
-    const { gaps } = await search(model, actions, { overlap, stepMs: 200 });
+    const { verdict, gaps } = await search(model, actions, { overlap });
+    expect(verdict).toBe('ok');
     return gaps.map(({ id }) => id);
   };
   expect(await gapsOf(false)).not.toContain('excused-error');

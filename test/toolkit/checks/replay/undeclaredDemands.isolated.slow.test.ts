@@ -14,8 +14,8 @@ import { replayBinding } from '../../../../conformance/ui/library/replayBinding.
 import { SourceTree } from '../../base/userCode/sourceTree.ts';
 import { usersTable } from '../../examples/stores/dynamodb/shop.ts';
 
-async function search<S>(binding: SpecFreeBinding<S>, strict: GapPolicy['strict'] = false) {
-  return (await replayBinding(binding, { steps: 30, gaps: { strict } })).report;
+async function search<S>(binding: SpecFreeBinding<S>) {
+  return (await replayBinding(binding, { steps: 30, gaps: {} })).report;
 }
 
 async function repeat<S>(binding: SpecFreeBinding<S>, saved: string, gaps: GapPolicy = {}) {
@@ -60,11 +60,8 @@ describe('code that stops after a fault', () => {
   const withoutMayStop = (...decisions: Decision[]): string =>
     JSON.stringify({ schema: 'bisim.schedule.1', seed: 1, decisions });
 
-  it.each([
-    [false, 'ok'],
-    [true, 'unknown'],
-  ] as const)('with strict: %s, gets %s', async (strict, verdict) => {
-    expect((await search(stopping, strict)).verdict).toBe(verdict);
+  it('is inconclusive, even without strict', async () => {
+    expect((await search(stopping)).verdict).toBe('unknown');
   });
 
   it('fails the schedule that was saved for it, and names the declaration', async () => {
@@ -102,13 +99,13 @@ describe('code that stops after a fault', () => {
     expect((await repeat(stopping, saved)).verdict).toBe('violation');
   });
 
-  it('passes the saved failures of other bugs', async () => {
+  it('is no violation of the saved failures of other bugs', async () => {
     const swallowing = counter((work) => () => work().catch(() => undefined));
     const saved = await savedFailureOf(swallowing);
-    expect((await repeat(stopping, saved)).verdict).toBe('ok');
+    expect((await repeat(stopping, saved)).verdict).toBe('unknown');
     const older = JSON.stringify({ ...JSON.parse(saved), mayStop: undefined });
-    expect((await repeat(stopping, older)).verdict).toBe('ok');
-    expect((await repeat(stopping, withoutMayStop(call))).verdict).toBe('ok');
+    expect((await repeat(stopping, older)).verdict).toBe('unknown');
+    expect((await repeat(stopping, withoutMayStop(call))).verdict).toBe('unknown');
   });
 
   it('fails its schedule although the time budget is spent', async () => {
@@ -153,7 +150,7 @@ describe('code that refuses every call after a fault', () => {
 
   it('is a gap if the fault struck in a transaction', async () => {
     const { verdict, gaps } = await search(ledger('in a transaction'));
-    expect(verdict).toBe('ok');
+    expect(verdict).toBe('unknown');
     expect(gaps).toContainEqual(expect.objectContaining({ id: 'undeclared-fault', name: 'Set' }));
   });
 
@@ -199,7 +196,9 @@ describe("a failure after a store's choice", () => {
     const saved = await savedFailureOf(silent);
     expect((await repeat(silent, saved)).verdict).toBe('violation');
     const throwing = users((db) => () => clear(db, 2, 'throttled'));
-    expect((await repeat(throwing, saved)).verdict).toBe('ok');
+    const { verdict, gaps } = await repeat(throwing, saved);
+    expect(verdict).toBe('unknown');
+    expect(gaps![0]!.id).toBe('undeclared-fault');
   });
 
   it('stands once it is saved, without `mustSurvive`', async () => {

@@ -220,7 +220,7 @@ it('tolerates generated ids, tokens and times, and says so', { tags: 'full' }, a
   );
   expect([verdict, gaps]).toEqual([
     'ok',
-    ['no-spec', 'generated-values', 'no-schedule-bound', 'faults-not-injected'],
+    ['no-schedule-bound', 'no-spec', 'generated-values', 'faults-not-injected'],
   ]);
 });
 
