@@ -5,7 +5,15 @@
 export { HistoryError } from './base/errors/historyError.ts';
 export { historyOf } from './project/binding/operation.ts';
 export type { HistoryEvent, Operation, ProcessName, Status } from './project/binding/operation.ts';
-export { checkLinearizable } from './checks/linearize/linearizability.ts';
+export {
+  checkCausal,
+  checkLinearizable,
+  checkSequential,
+  checkSessions,
+  checkStaleness,
+  checkTransactions,
+} from './ui/library/checkHistories.ts';
+export type { GapOptions } from './checks/linearize/readings/reviewInMemory.ts';
 export type {
   CheckedHistory,
   CheckOptions,
@@ -13,7 +21,7 @@ export type {
   HistoryVerdict,
   Undecided,
 } from './checks/linearize/linearizability.ts';
-export type { GapOptions, HistoryFindings } from './checks/linearize/evidence.ts';
+export type { HistoryFindings } from './checks/linearize/evidence.ts';
 export type { Machine, Model, ResultUse } from './checks/linearize/model.ts';
 export { kv, register } from './checks/linearize/models/kv.ts';
 export { initByKey } from './checks/linearize/models/initByKey.ts';
@@ -40,12 +48,10 @@ export type {
   LinearizeOptions,
   LinearizeResult,
 } from './checks/linearize/linearizeFiles.ts';
-export { checkStaleness } from './checks/linearize/weaker/staleness.ts';
 export type { StalenessBounds, StalenessReport } from './checks/linearize/weaker/staleness.ts';
 export { timelineHtml } from './report/timeline/timelineHtml.tsx';
 export type { TimelineOptions } from './checks/linearize/timelineData.ts';
 export type { Band } from './results/history/timeline.ts';
-export { checkTransactions } from './checks/linearize/transactions/transactions.ts';
 export type {
   FoundAnomaly,
   TransactionResult,
@@ -55,6 +61,3 @@ export type {
   IsolationLevel,
   SessionGuarantee,
 } from './checks/linearize/consistency.ts';
-export { checkSequential } from './checks/linearize/weaker/sequential.ts';
-export { checkCausal } from './checks/linearize/weaker/causal.ts';
-export { checkSessions } from './checks/linearize/weaker/sessions.ts';

@@ -3,6 +3,7 @@
  * expectations, and the plugin for watch mode. Importing it registers the matchers.
  */
 import type { AnyBinding, AnyRunningBinding } from './project/binding/loadBinding.ts';
+import type { HistoryForm } from './checks/linearize/file/form.ts';
 import type { Model as HistoryModel } from './checks/linearize/model.ts';
 import type { StepOracle } from './checks/validate/oracle.ts';
 import { connectionGuard } from './base/postgres/ownConnections.ts';
@@ -39,7 +40,11 @@ declare module 'vitest' {
       options?: { readonly model?: string },
     ): Promise<void>;
     /** Asserts that the history is linearizable under `model` (default: `kv`). */
-    toBeLinearizable(this: Matchers<T>, model?: string | HistoryModel): void;
+    toBeLinearizable(
+      this: Matchers<T>,
+      model?: string | HistoryModel,
+      options?: { readonly form?: HistoryForm },
+    ): void;
     /** Asserts that the spec allows the step `[before, after]`, as `action` if given. */
     toBeStepOf<S>(this: Matchers<readonly [S, S]>, oracle: StepOracle<S>, action?: string): void;
   }

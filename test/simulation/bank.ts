@@ -27,6 +27,7 @@ import { Renames } from './bankNames.ts';
 import type { Partners, Rename } from './bankNames.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { EndpointResponse } from './simulatedEndpoint.ts';
+import { searchVerdict } from './searchVerdict.ts';
 
 export interface BankOptions {
   /** The prefix of the workload's keys and idempotency tokens. */
@@ -347,11 +348,9 @@ export class Bank {
   /** Checks the recorded histories, and returns the first violation. */
   judge(): string | undefined {
     for (const [kind, history] of Object.entries(this.#histories)) {
-      const { verdict, anomalies } = checkTransactions(
-        history,
-        'serializable-and-per-item-linearizable',
-      );
-      if (verdict !== 'ok')
+      const result = checkTransactions(history, 'serializable-and-per-item-linearizable');
+      const { verdict, anomalies } = result;
+      if (searchVerdict(result) !== 'ok')
         return `the history of the bank's ${kind} is invalid: ${verdict}: ${JSON.stringify(anomalies[0])}`;
     }
     return undefined;

@@ -11,6 +11,7 @@ import type { EventQueue } from './events.ts';
 import { callText, excerpt } from './failureContext.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
+import { searchVerdict } from './searchVerdict.ts';
 
 /** The client operations that the workload needs, wherever the keys are stored. */
 export type KeyClient = Pick<Client, 'get' | 'eventualGet' | 'put' | 'putIf' | 'delete'>;
@@ -121,8 +122,9 @@ export class Workload {
    */
   checkHistory(): { readonly why: string; readonly lastUs: number } | undefined {
     const limits = { explainMs: 1_000, limitMs: 60_000 };
-    const { verdict, reason, operationsInvolved } = checkLinearizable(this.history, kv, limits);
-    if (verdict === 'ok') return undefined;
+    const result = checkLinearizable(this.history, kv, limits);
+    const { verdict, reason, operationsInvolved } = result;
+    if (searchVerdict(result) === 'ok') return undefined;
     const lastUs = Math.max(
       0,
       ...(operationsInvolved ?? []).map((operation) => operation.return ?? operation.invoke),

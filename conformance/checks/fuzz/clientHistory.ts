@@ -2,7 +2,7 @@
  * The judge of what clients saw. Writes have distinct values, and a read returns either the latest
  * or the list of all. The list that the nodes finally converge on counts as one more read.
  */
-import { checkLinearizable, type HistoryResult } from '../linearize/linearizability.ts';
+import { searchLinearizable, type HistoryResult } from '../linearize/linearizability.ts';
 import type { Model } from '../linearize/model.ts';
 import { register } from '../linearize/models/kv.ts';
 import type { Operation } from '../../project/binding/operation.ts';
@@ -102,7 +102,7 @@ function checkReads(
       op === 'write' && (status === 'ok' || (status === 'info' && seenValues.includes(value))),
   );
   const operations = [...writes, ...reads].sort((a, b) => a.invoke - b.invoke);
-  return checkLinearizable(operations, model, { maxSteps: searchStepsMax, explainMs: 0 }).verdict;
+  return searchLinearizable(operations, model, { maxSteps: searchStepsMax, explainMs: 0 }).verdict;
 }
 
 /** An operation's times are twice the number of its event, plus one for an answer. */

@@ -4,13 +4,12 @@
  */
 import { FAIL, operationsOf, type Columns } from './columns.ts';
 import type { Consistency, IsolationLevel } from './consistency.ts';
-import { concluded, modelAccounting, readingGaps, withFindings, withGaps } from './evidence.ts';
+import { modelAccounting, readingGaps, withFindings, withGaps } from './evidence.ts';
 import type { CheckedHistory, CheckOptions, HistoryResult } from './linearizability.ts';
 import type { CompiledModel, Machine, Model, Partition, ValueSteps } from './model.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { settledRows } from './search/timeOrder.ts';
 import { runYielding, type Coroutine } from './coroutine.ts';
-import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { valueStepsOf } from './models/kv.ts';
 import { compileModel } from './models/compileModel.ts';
 
@@ -23,29 +22,14 @@ export async function checkHistory(
   columns: Columns,
   model: Model,
   consistency: Consistency,
-  { gaps: policy, ...options }: HistoryCheckOptions = {},
+  options: HistoryCheckOptions = {},
 ): Promise<CheckedHistory> {
   // Some checkers take a list of operations, which cannot say what the reader left out.
   const { unread: _fields, torn: _torn, unclosedAt: _end, skippedLines: _lines, ...rows } = columns;
   const compiled = compileModel(model);
-  const unreported = { ...rows, mergedSpellings: [], formatGaps: [], doubts: [] };
+  const unreported = { ...rows, formatGaps: [] };
   const found = await runChecker(unreported, compiled, consistency, options);
-  const result = withGaps(found, [
-    ...readingGaps(columns),
-    ...ignoredModelGaps(compiled, consistency),
-  ]);
-  return policy === undefined ? result : concluded(result, policy);
-}
-
-/** The levels that search for no order of steps are defined for registers alone. */
-function ignoredModelGaps(
-  { name, builtInStep, shortcuts }: CompiledModel,
-  { kind }: Consistency,
-): Gap[] {
-  const runsModel = kind === 'linearizable' || kind === 'sequential';
-  if (runsModel || shortcuts.registers !== undefined || builtInStep === 'transactions') return [];
-  const text = `this level treats each key as a register, and uses only the initial state of the model ${name}`;
-  return [gap('ignored-model', text, { name })];
+  return withGaps(found, readingGaps(columns));
 }
 
 async function runChecker(
@@ -59,20 +43,20 @@ async function runChecker(
     case 'linearizable':
       return checkLinearizability(columns, model, options);
     case 'sequential': {
-      const { checkSequentialAsync } = await import('./weaker/sequential.ts');
-      return checkSequentialAsync(columns, model, options);
+      const { searchSequentialAsync } = await import('./weaker/sequential.ts');
+      return searchSequentialAsync(columns, model, options);
     }
     case 'causal': {
-      const { checkCausalYielding } = await import('./weaker/causal.ts');
-      const work = checkCausalYielding(operationsOf(columns), consistency.level, {
+      const { searchCausalYielding } = await import('./weaker/causal.ts');
+      const work = searchCausalYielding(operationsOf(columns), consistency.level, {
         ...options,
         init,
       });
       return runYielding(work, options.signal);
     }
     case 'session': {
-      const { checkSessions } = await import('./weaker/sessions.ts');
-      return checkSessions(operationsOf(columns), consistency.guarantees, init, options);
+      const { searchSessions } = await import('./weaker/sessions.ts');
+      return searchSessions(operationsOf(columns), consistency.guarantees, init, options);
     }
     case 'staleness':
       return checkBoundedStaleness(columns, consistency.bound, init, options);
@@ -110,9 +94,9 @@ async function checkByDependencies(
   init: unknown,
   options: HistoryCheckOptions,
 ): Promise<CheckedHistory> {
-  const { checkTransactions } = await import('./transactions/transactions.ts');
+  const { searchTransactions } = await import('./transactions/transactions.ts');
   const { verdict, operations, reason, operationsInvolved, anomalies, order, claims, gaps } =
-    checkTransactions(operationsOf(columns), level, { ...options, init });
+    searchTransactions(operationsOf(columns), level, { ...options, init });
   const reasonField = reason === undefined ? {} : { reason };
   const involvedField = operationsInvolved === undefined ? {} : { operationsInvolved };
   const [first] = anomalies;
@@ -158,11 +142,11 @@ async function checkBoundedStaleness(
   }
   const { findInvalidEventualRead } = await import('./weaker/eventualReads.ts');
   const eventualReadViolation = findInvalidEventualRead(columns, init);
-  const { checkStaleness, stalenessAccounting } = await import('./weaker/staleness.ts');
+  const { searchStaleness, stalenessAccounting } = await import('./weaker/staleness.ts');
   if (eventualReadViolation !== undefined) {
     const result = { ...eventualReadViolation, operations: columns.count, steps: 0 };
     const accounting = stalenessAccounting({ staleness: bound });
-    return runYielding(withFindings(result, columns, accounting, options), options.signal);
+    return runYielding(withFindings(result, columns, accounting), options.signal);
   }
   const history = operationsOf(columns);
   const {
@@ -174,7 +158,7 @@ async function checkBoundedStaleness(
     reason,
     claims,
     gaps,
-  } = checkStaleness(history, { staleness: bound, init });
+  } = searchStaleness(history, { staleness: bound, init });
   const counts = { verdict, operations: history.length, steps: 0 };
   const worstText =
     stalestRead === undefined
@@ -214,13 +198,13 @@ async function checkLinearizability(
 ): Promise<CheckedHistory> {
   const { registers } = model.shortcuts;
   if (registers === undefined || history.eventual.includes(1)) {
-    const { checkLinearizableAsync } = await import('./linearizability.ts');
-    return checkLinearizableAsync(history, model, options);
+    const { searchLinearizableAsync } = await import('./linearizability.ts');
+    return searchLinearizableAsync(history, model, options);
   }
   const columns = { ...history };
   const account = (result: HistoryResult): Promise<CheckedHistory> =>
     runYielding(
-      withFindings(result, columns, modelAccounting('linearizable', model), options),
+      withFindings(result, columns, modelAccounting('linearizable', model)),
       options.signal,
     );
   const rowPartitions = columns.key;

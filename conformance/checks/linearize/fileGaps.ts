@@ -1,5 +1,5 @@
 /** Lists the operations of a consistent history file that were not compared with each other. */
-import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { gap, type Gap, type GapDetails } from '../../base/verdict/findings.ts';
 import { mixedClockGaps } from '../../project/recording/clockGaps.ts';
 import { mixedZonesText, precisionText } from '../../project/recording/times.ts';
 import { FAIL, INFO, OK, operationAt, type Columns } from './columns.ts';
@@ -10,7 +10,6 @@ import type { Model } from './model.ts';
 import { toModelOperation } from './models/bigInts.ts';
 import { guardModel } from './models/guardedModel.ts';
 
-const processesMax = 100;
 /** Fewer calls than this may all go wrong by chance. */
 const callsMin = 3;
 
@@ -21,44 +20,6 @@ export function fileGaps(columns: Columns, model: Model, consistency: Consistenc
     ...readerGaps(columns),
     ...outcomeGaps(columns),
   ];
-}
-
-/** The first processes of a history, and when its completed calls ran. */
-export interface Activity {
-  readonly processes: readonly string[];
-  readonly period?: { readonly from: number; readonly to: number } | undefined;
-}
-
-export function activityOf({ process, invoke, end, status, table, origin }: Columns): Activity {
-  const ids = new Set<number>();
-  let [from, to] = [Infinity, -Infinity];
-  for (let row = 0; row < status.length; row += 1) {
-    if (ids.size < processesMax) ids.add(process[row]!);
-    if (status[row] !== OK) continue;
-    from = Math.min(from, invoke[row]!);
-    to = Math.max(to, end[row]!);
-  }
-  const period = { from: Number(origin ?? 0) + from, to: Number(origin ?? 0) + to };
-  return { processes: [...ids].map((id) => String(table.value(id))), period };
-}
-
-export function separateFileGaps(files: readonly { readonly activity?: Activity }[]): Gap[] {
-  const parts = files.flatMap(({ activity }) => activity ?? []);
-  if (files.length < 2 || parts.length < files.length) return [];
-  const processes = parts.flatMap((each) => each.processes);
-  const areSingle = processes.length === parts.length;
-  const areDistinct = new Set(processes).size === processes.length;
-  const periods = parts.flatMap(({ period }) => period ?? []).sort((a, b) => a.from - b.from);
-  // As in a rotated log, each file begins about where another ends.
-  const areConsecutive = periods
-    .slice(1)
-    .every(({ from, to }, at) => Math.abs(from - periods[at]!.to) < (to - from) / 2);
-  if (!areSingle && !areDistinct && !areConsecutive) return [];
-  const text = `the ${files.length} histories may be parts of one run, but are checked separately`;
-  const next = 'If the clients used the same system, concatenate their files.';
-  // Only with a file for each process is it certain that no two of them were compared.
-  const isNote = !areSingle || !areDistinct;
-  return [gap('isolated-processes', text, { next, isNote })];
 }
 
 function transactionKeys({ table, value }: Columns, row: number): unknown[] {
@@ -100,14 +61,25 @@ function isolationGaps(columns: Columns, model: Model, consistency: Consistency)
     }
   }
   if (new Set(owners.values()).size < 2) return [];
-  return [gap('isolated-processes', 'no two processes use the same key or partition')];
+  const next =
+    'Record a run in which several clients use the same key. A custom model must not partition by client.';
+  return [gap('weak-workload', 'no two processes use the same key or partition', { next })];
 }
 
 function clockGaps({ hasMixedZones, tickNs, invoke, end, origin = 0n }: Columns): Gap[] {
-  const isNote = tickNs !== 1e9; // A whole second is long enough to hide most stale reads.
-  const coarse = tickNs ? [gap('coarse-times', precisionText(tickNs), { isNote })] : [];
+  // A whole second is long enough to hide most stale reads.
+  const id = tickNs === 1e9 ? 'coarse-times' : 'suspect-input';
+  const next =
+    'Write all dates with the same number of digits. If the shorter ones are exact, pass --form dates=exact.';
+  const coarse = tickNs ? [gap(id, precisionText(tickNs), { next })] : [];
   if (hasMixedZones) return [gap('mixed-clocks', mixedZonesText), ...coarse];
   return [...mixedClockGaps([invoke, end], Number(origin)), ...coarse];
+}
+
+function outcomeGap(text: string, details: GapDetails = {}): Gap {
+  const next =
+    'Record every response: a timeout as "info", and "not found" as "ok" with the result null.';
+  return gap('suspect-input', text, { ...details, next });
 }
 
 function readerGaps({ repeatedCalls, unansweredLines = [] }: Columns): Gap[] {
@@ -118,7 +90,7 @@ function readerGaps({ repeatedCalls, unansweredLines = [] }: Columns): Gap[] {
   }
   if (unansweredLines.length > 0) {
     const text = `a call has no response although later events were recorded, first in line ${unansweredLines[0]}`;
-    gaps.push(gap('missing-outcomes', text, { count: unansweredLines.length }));
+    gaps.push(outcomeGap(text, { count: unansweredLines.length }));
   }
   return gaps;
 }
@@ -143,14 +115,14 @@ function outcomeGaps({ names, op, process, status, result, table }: Columns): Ga
     // A kind that never completes has a gap already.
     if (ok === 0) return [];
     if (mayHideMisses && failed > 0)
-      return gap('missing-outcomes', `only reads fail, and no ${name} returns null`, { name });
+      return outcomeGap(`only reads fail, and no ${name} returns null`, { name });
     if (unknown < callsMin || unknown <= ok + failed) return [];
-    return gap('missing-outcomes', `most calls of ${name} have an unknown outcome`, { name });
+    return outcomeGap(`most calls of ${name} have an unknown outcome`, { name });
   });
   const unserved = [...tally(process)].find(
     ([, n]) => n[OK] === 0 && n[FAIL] + n[INFO] >= callsMin,
   );
   if (unserved === undefined) return gaps;
   const text = `no call of process ${showValue(table.value(unserved[0]))} succeeded`;
-  return [...gaps, gap('missing-outcomes', text)];
+  return [...gaps, outcomeGap(text)];
 }

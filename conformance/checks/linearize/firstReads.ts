@@ -62,7 +62,7 @@ function precedesWrites(columns: Columns, read: Access, reader: Operation): bool
   return true;
 }
 
-function accessesOf({ op, key = null, value = null, result = null }: Operation): Access[] {
+export function accessesOf({ op, key = null, value = null, result = null }: Operation): Access[] {
   if (valueReturningOps.includes(op)) return [{ isRead: true, key, value: result }];
   if (op === 'cas') {
     if (result === false) return [];

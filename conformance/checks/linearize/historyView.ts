@@ -3,7 +3,8 @@
  * violation, or a short excerpt of an accepted history.
  */
 import { showValue } from '../../base/text/showValue.ts';
-import { checkLinearizable, type CheckedHistory, type HistoryResult } from './linearizability.ts';
+import type { CheckedHistory, HistoryResult } from './linearizability.ts';
+import { sampleFindings } from './readings/reviewInMemory.ts';
 import { kv } from './models/kv.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import { callText } from '../../results/history/operationText.ts';
@@ -22,7 +23,7 @@ const labelLengthMax = 64;
 const searchedOperationsMax = 1_000;
 
 export function checkRunHistory(operations: readonly Operation[]): CheckedHistory {
-  return checkLinearizable(operations, kv, { maxSteps: historyStepsMax });
+  return sampleFindings(operations, kv, { maxSteps: historyStepsMax });
 }
 
 export async function violationView(

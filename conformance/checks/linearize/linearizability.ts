@@ -6,12 +6,7 @@
 import { operationAt, toColumnsYielding, type Columns } from './columns.ts';
 import type { PartitionDecision } from './search/decidePartition.ts';
 import { decideHistory, type HistoryDecision, type Outcome } from './search/decideHistory.ts';
-import {
-  modelAccounting,
-  withFindings,
-  type GapOptions,
-  type HistoryFindings,
-} from './evidence.ts';
+import { modelAccounting, withFindings, type HistoryFindings } from './evidence.ts';
 import { withinMemory } from './withinMemory.ts';
 import { findInvalidEventualRead } from './weaker/eventualReads.ts';
 import { monitorOf } from './monitors/monitor.ts';
@@ -33,7 +28,7 @@ import { compileModel } from './models/compileModel.ts';
 export type HistoryVerdict = 'ok' | 'violation' | 'unknown';
 
 /** Limits and output options for a history check. Reaching a limit gives the verdict `unknown`. */
-export interface CheckOptions extends GapOptions {
+export interface CheckOptions {
   /** Wall-clock limit in milliseconds, for the search and the explanation. Default: none. */
   readonly limitMs?: number;
   /** Maximum number of search steps across all keys. Default: none. */
@@ -95,32 +90,32 @@ export interface HistoryResult extends Partial<Explanation> {
 export type CheckedHistory = HistoryResult & HistoryFindings;
 
 /**
- * Checks synchronously whether `history` is linearizable under `model`. The verdict is `unknown` if
- * a limit is reached.
+ * Searches synchronously for a linearization of `history` under `model`. The verdict is only the
+ * search's answer, which for an empty history is `ok`, and `unknown` if a limit is reached.
  * @throws {@link HistoryError} if the history is malformed.
  */
-export function checkLinearizable(
+export function searchLinearizable(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions = {},
 ): CheckedHistory {
-  return runSync(checkLinearizableYielding(history, model, options));
+  return runSync(searchLinearizableYielding(history, model, options));
 }
 
 /**
- * Like {@link checkLinearizable}, but yields to the event loop about every 10 ms and can be
+ * Like {@link searchLinearizable}, but yields to the event loop about every 10 ms and can be
  * aborted.
  */
-export function checkLinearizableAsync(
+export function searchLinearizableAsync(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions & { readonly signal?: AbortSignal } = {},
 ): Promise<CheckedHistory> {
-  return runYielding(checkLinearizableYielding(history, model, options), options.signal);
+  return runYielding(searchLinearizableYielding(history, model, options), options.signal);
 }
 
 /** Runs the check as a coroutine that yields every few milliseconds. */
-export function* checkLinearizableYielding(
+export function* searchLinearizableYielding(
   history: readonly Operation[] | Columns,
   givenModel: Model,
   options: CheckOptions,
@@ -128,7 +123,7 @@ export function* checkLinearizableYielding(
   const model = compileModel(givenModel);
   const columns = 'table' in history ? history : yield* toColumnsYielding(history);
   const result = yield* decideLinearizability(columns, model, options);
-  return yield* withFindings(result, columns, modelAccounting('linearizable', model), options);
+  return yield* withFindings(result, columns, modelAccounting('linearizable', model));
 }
 
 /** The check without its findings, for checkers that use it as one step. */

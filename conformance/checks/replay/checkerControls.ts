@@ -5,7 +5,7 @@
  */
 import { Cache } from '../../base/cache/cache.ts';
 import { kv } from '../linearize/models/kv.ts';
-import { checkLinearizable } from '../linearize/linearizability.ts';
+import { searchLinearizable } from '../linearize/linearizability.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { runTlc } from '../../tla/tlc/run.ts';
@@ -95,5 +95,5 @@ function runStaleReadCase(): NegativeControl {
     status: 'ok',
   };
   const stale = { ...put, process: 2, op: 'get', value: null, invoke: 2, return: 3 };
-  return negativeControl('a stale read', checkLinearizable([put, stale], kv), 'history');
+  return negativeControl('a stale read', searchLinearizable([put, stale], kv), 'history');
 }

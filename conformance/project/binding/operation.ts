@@ -47,11 +47,23 @@ export const operationFields: ReadonlySet<string> = new Set(
 /** A program builds its operations in a few places, so the first ones show all fields. */
 const inspectedOperationsMax = 64;
 
+/** Whether a field of this name says why a call did not succeed. */
+export const isErrorName = (field: string): boolean =>
+  /^err(?:or)?(?:_?(?:code|message|msg|type))?$/i.test(field);
+
+/** Whether this field is an error that is empty, or that the status already implies. */
+export function isErrorNote(record: object, field: string): boolean {
+  if (!isErrorName(field)) return false;
+  const { status, [field]: error } = record as Readonly<Record<string, unknown>>;
+  return !error || status === 'fail' || status === 'info';
+}
+
 /** The fields of these operations that no checker reads. */
 export function ignoredFieldsOf(operations: readonly Operation[]): string[] {
   const ignored = new Set<string>();
   for (const operation of operations.slice(0, inspectedOperationsMax)) {
-    for (const field in operation) if (!operationFields.has(field)) ignored.add(field);
+    for (const field in operation)
+      if (!operationFields.has(field) && !isErrorNote(operation, field)) ignored.add(field);
   }
   return [...ignored].filter((field) => field !== 'sourceLocation');
 }

@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import { formatDisjunctCall } from '../../tla/spec/actions.ts';
 import type { HarnessRun, ModelBehaviour } from '../../project/binding/harness.ts';
-import { CombinedEvidence, recordingGaps } from '../../checks/linearize/evidence.ts';
+import { comparedResults, recordingGaps } from '../../checks/linearize/evidence.ts';
 import type { DeclaredHarness } from '../../project/config/project.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import { deviationText, tierName, verifyOnlyCommand } from '../../results/verify/labels.ts';
@@ -65,7 +65,7 @@ export class RunTally {
   /** One for each spec directory of the project. */
   readonly #shares: readonly HarnessShare[];
   #historyCount = 0;
-  readonly #evidence = new CombinedEvidence();
+  #comparedResults = 0;
   #sample: HistorySample | undefined;
 
   constructor(harness: DeclaredHarness, tier: TierSelection, directories: readonly string[]) {
@@ -128,7 +128,7 @@ export class RunTally {
     const { history = [], historyResult, timeUnit } = run;
     if (historyResult === undefined) return;
     this.#historyCount += 1;
-    this.#evidence.add(historyResult);
+    this.#comparedResults += comparedResults(historyResult);
     for (const { id, text, name, count } of recordingGaps(historyResult))
       this.addGap(id, text, { name, count });
     const { verdict, reason = '' } = historyResult;
@@ -205,21 +205,13 @@ export class RunTally {
   #findings(): Findings {
     const violation = this.failures[0]?.summary;
     const runs = this.#claim('rule', 'whole-system runs', this.#runCount);
-    const histories = this.#claim(
-      'history',
-      'whole-system histories',
-      this.#evidence.comparedResults,
-    );
+    const histories = this.#claim('history', 'whole-system histories', this.#comparedResults);
     const claims = [
       { ...runs, ...(violation !== undefined && { violation }) },
       ...(this.#historyCount > 0 ? [histories] : []),
       ...this.#claims,
     ];
-    const writeOnly = this.#evidence.writeOnlyGap({
-      subject: histories.subject,
-      name: histories.name,
-    });
-    return { claims, gaps: writeOnly === undefined ? this.#gaps : [...this.#gaps, writeOnly] };
+    return { claims, gaps: this.#gaps };
   }
 
   #report(findings: Findings): HarnessResult['report'] {

@@ -5,7 +5,8 @@
 import { workerData } from 'node:worker_threads';
 import { z } from 'zod';
 import type { Harness, HarnessRun, ModelBehaviour } from '../../project/binding/harness.ts';
-import { checkLinearizable, type CheckedHistory } from '../../checks/linearize/linearizability.ts';
+import type { CheckedHistory } from '../../checks/linearize/linearizability.ts';
+import { sampleFindings } from '../../checks/linearize/readings/reviewInMemory.ts';
 import { kv } from '../../checks/linearize/models/kv.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { type Operation } from '../../project/binding/operation.ts';
@@ -145,7 +146,7 @@ function performJob(
 
 function checkHistory(history: readonly Operation[]): CheckedHistory {
   try {
-    return checkLinearizable(history, kv);
+    return sampleFindings(history, kv);
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     const problem = `a run returned a history that cannot be checked: ${error.message}`;

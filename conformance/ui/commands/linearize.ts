@@ -75,6 +75,11 @@ const flags = {
       'an unknown outcome',
     false,
   ),
+  merge: toggle('Check all files as one history, such as those of the clients of one run', false),
+  separate: toggle(
+    'Treat each file as a run of its own (default: files that seem to be one run must also pass as one)',
+    false,
+  ),
   order: toggle(
     'Include the valid order of operations, if one is found, in the --json output',
     false,

@@ -1,5 +1,6 @@
 /** Checks history files for the library, whose results hold each timeline as a page. */
 import { HistoryError } from '../../base/errors/historyError.ts';
+import { checkRunFlags, mergedName, separateFileGaps } from '../../checks/linearize/activity.ts';
 import {
   collectResults,
   combineFileResults,
@@ -20,11 +21,25 @@ export async function linearizeFiles(
   options: LinearizeOptions,
 ): Promise<LinearizeResult> {
   if (paths.length === 0) throw new HistoryError('no history file was specified');
+  checkRunFlags(options);
+  const checkMerged = (): Promise<readonly CheckedFile[]> => {
+    const parts = paths.map((path) => ({ path, name: path }));
+    return linearizeHistoriesInFile(mergedName(paths), { ...options, parts });
+  };
+  const files = await (options.merge === true ? checkMerged() : checkEach(paths, options));
+  const runGaps = await separateFileGaps(files, { ...options, files: paths }, checkMerged);
+  return combineFileResults(files.map(withPage), runGaps, options.gaps);
+}
+
+async function checkEach(
+  paths: readonly string[],
+  options: LinearizeOptions,
+): Promise<CheckedFile[]> {
   const files: CheckedFile[] = [];
   const fileOptions = { isOneOfMany: paths.length > 1, ...options };
   for (const file of paths)
     await collectResults(files, file, linearizeHistoriesInFile(file, fileOptions));
-  return combineFileResults(files.map(withPage), options.gaps);
+  return files;
 }
 
 function withPage({ view, ownNotes: _, ...result }: CheckedFile): FileResult {

@@ -5,7 +5,10 @@
  */
 import { expect, type MatcherState } from 'vitest';
 import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
-import { checkLinearizable } from '../../checks/linearize/linearizability.ts';
+import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
+import { concluded } from '../../checks/linearize/evidence.ts';
+import { modelFindings } from '../../checks/linearize/readings/reviewInMemory.ts';
+import type { HistoryForm } from '../../checks/linearize/file/form.ts';
 import type { Model as HistoryModel } from '../../checks/linearize/model.ts';
 import type { Operation } from '../../project/binding/operation.ts';
 import { type StepOracle } from '../../checks/validate/oracle.ts';
@@ -86,6 +89,7 @@ function toBeLinearizable(
   this: MatcherState,
   received: unknown,
   model: string | HistoryModel = 'kv',
+  { form }: { readonly form?: HistoryForm } = {},
 ): MatcherResult {
   if (!Array.isArray(received)) {
     throw new ConformanceError('expected a history: an array of operations (bisim/history)');
@@ -93,8 +97,9 @@ function toBeLinearizable(
   const history = received as readonly Operation[];
   if (history.length === 0)
     throw new ConformanceError('the history has no operations: nothing was checked');
-  const result = checkLinearizable(history, historyModelOf(model), { gaps: {} });
-  if (result.verdict === 'unknown') throw new ConformanceError(historyText(result));
+  const result = modelFindings('linearizable', history, historyModelOf(model), { form });
+  if (verdictBeforePolicy(result) === 'unknown')
+    throw new ConformanceError(historyText(concluded(result, {})));
   if (result.verdict === 'ok' && result.gaps.length > 0 && !this.isNot)
     concludeAfterTest(this, `a history of ${history.length} operations`, result);
   const negatedMessage = `the history of ${history.length} operations is linearizable, and should not be`;

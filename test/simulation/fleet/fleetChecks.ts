@@ -3,6 +3,7 @@ import { checkLinearizable, kv, type Operation } from 'bisim/history';
 import * as limits from '../capacityLimits.ts';
 import { callText } from '../failureContext.ts';
 import type { FleetTable, Write } from './fleetClients.ts';
+import { searchVerdict } from '../searchVerdict.ts';
 
 /** What the faults of a run allow a table. */
 export interface Allowance {
@@ -21,8 +22,9 @@ const stallUs = 150_000;
 const burstFractionMin = 0.8;
 
 export function historyFailure(history: readonly Operation[]): string | undefined {
-  const { verdict, reason = '', operationsInvolved = [] } = checkLinearizable(history, kv);
-  if (verdict === 'ok') return undefined;
+  const result = checkLinearizable(history, kv);
+  const { verdict, reason = '', operationsInvolved = [] } = result;
+  if (searchVerdict(result) === 'ok') return undefined;
   const summary = `with throttled writes as failed operations, the history is not linearizable: ${verdict}: ${reason}`;
   return [summary, ...operationsInvolved.map(callText)].join('\n');
 }

@@ -21,6 +21,7 @@ import { ensure, isApplied, WrongResponse } from './plan.ts';
 import type { Outcome, Plan } from './plan.ts';
 import { isRead, partitionModel } from './tableModel.ts';
 import type { Call, Result, Write } from './tableModel.ts';
+import { searchVerdict } from '../searchVerdict.ts';
 
 /** One request, and the response to it once that has arrived. */
 interface Exchange {
@@ -223,13 +224,15 @@ export class TableHistory {
     const limits = { explainMs: 5_000, limitMs: 60_000 };
     const result = checkLinearizable(this.operations, partitionModel, limits);
     const { verdict, key, reason = '', operationsInvolved = [] } = result;
-    if (verdict === 'ok') return undefined;
+    if (searchVerdict(result) === 'ok') return undefined;
     if (verdict !== 'violation') return `the history of the table is ${verdict}: ${reason}`;
     const withoutCosts = this.operations
       .filter((operation) => operation.key === key)
       .map((each) => ({ ...each, result: { text: (each.result as Result | undefined)?.text } }));
     const isCostWrong =
-      checkLinearizable(withoutCosts, partitionModel, { ...limits, explainMs: 0 }).verdict === 'ok';
+      searchVerdict(
+        checkLinearizable(withoutCosts, partitionModel, { ...limits, explainMs: 0 }),
+      ) === 'ok';
     const isExplained = operationsInvolved.length > 0;
     const shown = isExplained ? operationsInvolved : this.operations.filter((o) => o.key === key);
     const exchanges = new Set(shown.map((each) => this.#exchanges[Number(each.process)]!));

@@ -10,6 +10,7 @@ import { planRequest } from './planners.ts';
 import { dataOperations, flagValuesOf, shapeAt } from './surface.ts';
 import { pageText, partitionModel } from './tableModel.ts';
 import type { Call, Result } from './tableModel.ts';
+import { searchVerdict } from '../searchVerdict.ts';
 
 /** Every `path=value` that the schema allows. */
 function flagsOf(shape: Shape, path: string): readonly string[] {
@@ -64,7 +65,7 @@ describe('the reference model of a table', () => {
       const times = { invoke: invoke ?? 2 * i, return: 2 * i + 1 };
       return { process: i, op: value.kind, key: 'a', value, status: 'ok', result, ...times };
     });
-    return checkLinearizable(history, partitionModel).verdict;
+    return searchVerdict(checkLinearizable(history, partitionModel));
   };
   const one = { k: 'a', s: 1, n: 0, padding: 3_000 };
   const two = { k: 'a', s: 2, n: 0 };

@@ -10,6 +10,7 @@ import type { HistoryResult, Operation } from '../../../conformance/history.ts';
 import { OutcomeUnknown, Unavailable } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { isLong } from '../../tier.ts';
+import { searchVerdict } from '../../simulation/searchVerdict.ts';
 
 export interface Workload {
   readonly history: readonly Operation[];
@@ -107,7 +108,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       await Promise.all(running);
       for (const key of keys) await recordCall('last', { op: 'get', key }, () => client.get(key));
       const result = checkLinearizable(history, kv, { limitMs: 60_000 });
-      if (result.verdict !== 'ok') {
+      if (searchVerdict(result) !== 'ok') {
         const path = join(import.meta.dirname, `../../../reports/history-${prefix}.jsonl`);
         mkdirSync(dirname(path), { recursive: true });
         writeFileSync(path, history.map((each) => `${JSON.stringify(each)}\n`).join(''));

@@ -4,6 +4,7 @@
  * reader infers it from the whole file, and says which other reading the file allows.
  */
 import { HistoryError } from '../../../base/errors/historyError.ts';
+import { shellWord } from '../../../base/text/shellWord.ts';
 import { fieldRoles, type Field } from './foreign/fieldNames.ts';
 
 /** What is declared or inferred about a history file. */
@@ -30,6 +31,14 @@ export interface HistoryForm {
   readonly types?: 'exact' | 'converted';
   /** Whether a date with fewer digits than others was cut, so that its event may be later. */
   readonly dates?: 'exact' | 'cut';
+  /** Whether keys or processes that differ only in type, case or surrounding space are one. */
+  readonly names?: 'exact' | 'merged';
+  /** What a write returns, if the model does not compare it: a receipt, a refusal or the old value. */
+  readonly replies?: 'ignored' | 'refusals' | 'previous';
+  /** Whether `position` orders writes, even against their times. */
+  readonly positions?: 'trusted' | 'ignored';
+  /** Whether a custom model's `partition` may separate the operations on one key. */
+  readonly partitions?: 'model' | 'keys';
   /** The name of the field or column that has each role, such as `{ process: 'client' }`. */
   readonly fields?: Readonly<Partial<Record<Field, string>>>;
 }
@@ -47,15 +56,39 @@ export const formChoices: { readonly [Name in FormChoice]: readonly (HistoryForm
   digits: ['flags', 'values'],
   types: ['exact', 'converted'],
   dates: ['exact', 'cut'],
+  names: ['exact', 'merged'],
+  replies: ['ignored', 'refusals', 'previous'],
+  positions: ['trusted', 'ignored'],
+  partitions: ['model', 'keys'],
 };
 
 /** An inferred choice for which the file also allows another reading. */
 export interface Doubt {
-  readonly name: FormChoice;
-  readonly chosen: string;
-  readonly other: string;
+  readonly name: string;
+  /** The declarations that select each reading. */
+  readonly chosen: HistoryForm;
+  readonly other: HistoryForm;
   /** What in the file allows the other reading. */
   readonly evidence: string;
+  /** Set if the doubt remains even if the file cannot be read in the other way. */
+  readonly isBinding?: boolean;
+}
+
+/** Names the two readings, and says how to declare one. */
+export function doubtTexts({
+  chosen,
+  other,
+}: Pick<Doubt, 'chosen' | 'other'>): Record<'chosen' | 'other' | 'next', string> {
+  const settings = (declared: HistoryForm): string => {
+    const { form, field } = formFlags(declared);
+    return `with ${form || field}`;
+  };
+  const flag = (declared: HistoryForm): string => {
+    const { form, field } = formFlags(declared);
+    return form === '' ? `--field ${shellWord(field)}` : `--form ${form}`;
+  };
+  const next = `Declare ${flag(chosen)} or ${flag(other)}, whichever the file means.`;
+  return { chosen: settings(chosen), other: settings(other), next };
 }
 
 /** What one pass over a file found out too late, so that the next pass starts with it. */

@@ -24,7 +24,7 @@ import {
   type ReadOptions,
 } from './lineReader.ts';
 import { checkForm, checkNotJepsen, type Revision } from './form.ts';
-import { replayable } from './replayable.ts';
+import { replayable, StreamTooLong } from './replayable.ts';
 
 /**
  * Reads a complete history from a byte stream.
@@ -35,7 +35,30 @@ export async function readHistory(
   options: ReadOptions = {},
 ): Promise<Columns> {
   const open = replayable(source, options.name ?? 'history');
-  return readWhole(options, (reader) => readInto(reader, open(), options));
+  return readEachWay(options, (each) =>
+    readWhole(each, (reader) => readInto(reader, open(), each)),
+  );
+}
+
+/** Reads a history, and again for each other reading that its file allows. */
+async function readEachWay<Options extends ReadOptions>(
+  options: Options,
+  read: (options: Options) => Promise<Columns>,
+): Promise<Columns> {
+  const columns = await read(options);
+  if (columns.doubts === undefined) return columns;
+  const doubts = [];
+  for (const doubt of columns.doubts) {
+    try {
+      const other = await read({ ...options, form: { ...options.form, ...doubt.other } });
+      doubts.push({ ...doubt, columns: other });
+    } catch (cause) {
+      if (!(cause instanceof HistoryError)) throw cause;
+      // Otherwise the file contradicts the other reading, which settles the doubt.
+      if (doubt.isBinding === true || cause instanceof StreamTooLong) doubts.push(doubt);
+    }
+  }
+  return { ...columns, doubts };
 }
 
 /**
@@ -173,11 +196,6 @@ function readFirstChunk(path: string): Buffer | undefined {
  * @throws {@link HistoryError} if the input is unreadable or malformed.
  */
 export async function readHistoryFile(path: string, options: ReadOptions = {}): Promise<Columns> {
-  return historyFileReader(path)(options);
-}
-
-/** Like `readHistoryFile`, but the result can be called again, even for a pipe. */
-export function historyFileReader(path: string): (options: ReadOptions) => Promise<Columns> {
   let stream: (() => AsyncIterable<Uint8Array>) | undefined;
   const open = (file: string, name: string): AsyncIterable<Uint8Array> => {
     if (file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFile() === true)
@@ -185,7 +203,30 @@ export function historyFileReader(path: string): (options: ReadOptions) => Promi
     stream ??= replayable(file === '-' ? process.stdin : readChunks(file), name);
     return stream();
   };
-  return (options) => readPath(path, { name: path, ...options }, open);
+  return readEachWay({ name: path, ...options }, (each) => readPath(path, each, open));
+}
+
+/** Reads several files as one history. Only their times can order the calls of different files. */
+export async function readMergedFiles(
+  files: readonly { readonly path: string; readonly name: string }[],
+  options: ReadOptions,
+): Promise<Columns> {
+  const read = (each: ReadOptions): Promise<Columns> =>
+    readWhole(each, async (reader) => {
+      for (const { path, name } of files) {
+        if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
+          throw new HistoryError(`${name}: only a regular file can be merged with others`);
+        const revision = await readInto(reader, readChunks(path), { ...each, name });
+        if (revision !== undefined) return revision;
+      }
+      return undefined;
+    });
+  const first = await readHistoryFile(files[0]!.path, { ...options, name: files[0]!.name });
+  const isJepsen = (first.declaredForm?.order ?? first.inferredForm?.order) === 'lines';
+  if (!isJepsen && first.timeSource === 'lines')
+    throw new HistoryError(`${files[0]!.name}: the history has no times, so it cannot be merged`);
+  const form = isJepsen ? { ...options.form, order: 'time' as const } : { ...options.form };
+  return readEachWay({ ...options, form }, read);
 }
 
 async function readPath(
@@ -196,7 +237,7 @@ async function readPath(
   try {
     if (path !== '-' && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) {
       const { readFolder } = await import('./foreign/folder.ts');
-      return await readFolder(path, namedOptions);
+      return await readFolder(path, namedOptions, (file, each) => readPath(file, each, open));
     }
     const { file, ...selection } = path.includes('#')
       ? (await import('./multipleHistories.ts')).parseHistoryPath(path)

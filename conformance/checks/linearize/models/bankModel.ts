@@ -10,7 +10,7 @@
 import { isObject } from '../../../base/collections/isObject.ts';
 import type { Model, Shape } from '../model.ts';
 import type { Operation } from '../../../project/binding/operation.ts';
-import { compared, flagUse, isAcknowledgement, presumedWrite, writeUse } from './resultUse.ts';
+import { compared, flagUse, isAcknowledgement, write, writeUse } from './resultUse.ts';
 import { builtIn } from './builtIn.ts';
 
 type Balances = Readonly<Record<string, number>>;
@@ -114,7 +114,7 @@ export const bankWithUnknownBalances: Model<UnknownBalances | Balances> = {
   resultUse: (operation) => {
     if (operation.op === 'read') return compared;
     const isFlag = operation.result === false || isAcknowledgement(operation);
-    return isFlag ? presumedWrite : writeUse(operation);
+    return isFlag ? write : writeUse(operation);
   },
   step: (state, operation) => {
     const { moved: netChanges } = state as UnknownBalances;

@@ -3,6 +3,7 @@
  * digits or words. Others record a value in that place, and let the status tell the outcome.
  */
 import { isObject } from '../../../base/collections/isObject.ts';
+import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { OK, type Columns } from '../columns.ts';
 import type { CompiledModel } from '../model.ts';
 import { isSuccessWord } from './resultUse.ts';
@@ -35,12 +36,14 @@ function completedRows({ count, names, op, status }: Columns, wanted: readonly s
 
 /**
  * Replaces the result of each completed `cas` by a boolean. One that returns a value, such as the
- * old one or a version, has swapped. Returns whether there is such a value, which nothing compares.
+ * old one or a version, has swapped. Returns the gap of such values, which nothing compares.
  */
-export function convertCasResults(columns: Columns, refuse: (row: number) => never): boolean {
+export function convertCasResults(columns: Columns, refuse: (row: number) => never): Gap[] {
   const { table, result, value, to } = columns;
   const rows = completedRows(columns, ['cas']);
   const hasValues = rows.some((row) => flagOf(table.value(result[row]!)) === undefined);
+  const written = new Set(hasValues ? [...value, ...to] : []);
+  let mayBeOtherValue = false;
   for (const row of rows) {
     const recorded = table.value(result[row]!);
     if (typeof recorded === 'boolean') continue;
@@ -48,9 +51,20 @@ export function convertCasResults(columns: Columns, refuse: (row: number) => nev
     const isArgument = hasValues && (result[row] === value[row] || result[row] === to[row]);
     const flag = isArgument ? true : flagOf(recorded);
     if (flag === undefined && suggestsFailure(recorded)) refuse(row);
+    mayBeOtherValue ||= flag === undefined && recorded !== null && written.has(result[row]!);
     result[row] = table.intern(flag ?? true);
   }
-  return hasValues;
+  if (!hasValues) return [];
+  const text = 'cas has a result that is not compared, and is taken to have swapped';
+  if (!mayBeOtherValue) return [gap('unread-reply', text, { name: 'cas' })];
+  const next =
+    'Record whether each cas swapped, or pass --form replies=ignored if all of these did.';
+  return [
+    gap('ignored-result', `${text}, although it may be the value that it found`, {
+      name: 'cas',
+      next,
+    }),
+  ];
 }
 
 const flagOperations: Readonly<Record<string, readonly string[]>> = {
@@ -67,9 +81,10 @@ const isDigit = (result: unknown): boolean => [0, 1, '0', '1'].includes(result a
  */
 export function withFlagResults(
   columns: Columns,
-  { conventions = '' }: CompiledModel,
+  model: CompiledModel,
   declared: HistoryForm['digits'],
 ): Columns {
+  const { conventions = '' } = model;
   if (!Object.hasOwn(flagOperations, conventions)) return columns;
   const { table, op } = columns;
   const result = columns.result.slice();
@@ -93,6 +108,12 @@ export function withFlagResults(
   if (hasOne || !areAllFlags) return named;
   const other = digits === 'flags' ? 'values' : 'flags';
   const evidence = 'the result 0 may mean false, or success';
-  const doubt = { name: 'digits', chosen: digits, other, evidence } as const;
+  const doubt = {
+    name: 'digits',
+    chosen: { digits },
+    other: { digits: other },
+    evidence,
+    columns: withFlagResults(columns, model, other),
+  } as const;
   return { ...named, doubts: [...(columns.doubts ?? []), doubt] };
 }

@@ -13,7 +13,6 @@ import {
   isAcknowledgement,
   isSuccessWord,
   nothingCompared,
-  presumedWrite,
   write,
   wholeResult,
 } from './resultUse.ts';
@@ -31,9 +30,6 @@ interface Observed {
   rivalProbes: number;
   /** A read of a number or a string could also have returned a similar one. */
   isInexact: boolean;
-  changesState: boolean;
-  /** A step returned null or a boolean, which its author may have meant as a verdict. */
-  mayReturnVerdict: boolean;
 }
 
 /** The legal steps that are probed for each name and type of result. */
@@ -76,8 +72,6 @@ export class ResultProbe {
       }
     }
     if (nextState === undefined) return;
-    observed.changesState ||= nextState !== state;
-    observed.mayReturnVerdict ||= nextState === null || typeof nextState === 'boolean';
     if (observed.rejectsWrongResult && observed.rivalProbes < rivalProbesMax) {
       observed.rivalProbes += 1;
       this.#probeRivals(observed, state, operation);
@@ -96,8 +90,7 @@ export class ResultProbe {
     if (probes === 0 || rejectsWrongResult || (storesResult && canFail)) return compared;
     const isBare = isAcknowledgement(operation);
     if (canFail) return isBare ? compared : comparedWithoutResult;
-    const update = observed.changesState && !observed.mayReturnVerdict ? write : presumedWrite;
-    const use = this.#model.pure?.(operation as Operation) === true ? nothingCompared : update;
+    const use = this.#model.pure?.(operation as Operation) === true ? nothingCompared : write;
     return isBare ? use : { ...use, ignored: [wholeResult] };
   }
 
@@ -154,8 +147,6 @@ export class ResultProbe {
         storesResult: false,
         rivalProbes: 0,
         isInexact: false,
-        changesState: false,
-        mayReturnVerdict: false,
       };
       byType.set(type, observed);
     }

@@ -5,8 +5,6 @@ import type { ResultUse, Shape } from '../model.ts';
 
 export const compared: ResultUse = { role: 'observation' };
 export const write: ResultUse = { role: 'write' };
-/** Counts as a write, but may be an observation whose result the model fails to compare. */
-export const presumedWrite: ResultUse = { role: 'write' };
 export const nothingCompared: ResultUse = { role: 'none' };
 
 /** The whole result, as a name in `ResultUse.ignored`. */
@@ -23,12 +21,15 @@ export function isSuccessWord(result: unknown): boolean {
   return typeof result === 'string' && successWord.test(result);
 }
 
-/** Whether the result says no more than the status `ok` does. It may repeat the written value. */
+/** Whether the result says no more than the status `ok` does. It may repeat the written value, or be `{ status: 'ok' }`. */
 export function isAcknowledgement({ result, value }: Shape): boolean {
   if (result === null || result === undefined || result === true) return true;
   if (isSuccessWord(result) || sameValue(result, value)) return true;
-  return isObject(result) && Object.keys(result).length === 0;
+  return isObject(result) && Object.entries(result).every(isSuccessField);
 }
+
+const isSuccessField = ([name, part]: readonly [string, unknown]): boolean =>
+  /^(?:status|ok|success|acknowledged)$/i.test(name) && (part === true || isSuccessWord(part));
 
 /** The use of the result of an operation that returns nothing. */
 export function writeUse(operation: Shape): ResultUse {

@@ -4,6 +4,9 @@
  * values. An inferred rule must use all recorded fields, since dropping one could hide a violation;
  * only an explicit rule may ignore a field.
  */
+import { readOperations } from '../evidence.ts';
+import { plainWrites } from '../models/refusals.ts';
+import { isAcknowledgement } from '../models/resultUse.ts';
 import { formatDisjunctCall } from '../../../tla/spec/actions.ts';
 import { canonicalOperation } from '../file/foreign/fieldNames.ts';
 import { valueReturningOps } from '../file/lineReader.ts';
@@ -115,7 +118,7 @@ export function mapOperations(
       )
       .map((field) =>
         gap(
-          field === 'result' ? 'ignored-result' : 'ignored-field',
+          field === 'result' ? resultGapId(op, byName.get(op)!) : 'ignored-field',
           `not checked: the ${field} of ${op}`,
           {
             name: op,
@@ -150,6 +153,13 @@ function hasField(operations: readonly Operation[], field: Field): boolean {
   return operations.some(
     ({ value, result }) => value !== null && !(isQuery && sameValue(value, result)),
   );
+}
+
+/** The reply of a write is usually a receipt, which no spec describes. */
+function resultGapId(op: string, operations: readonly Operation[]): Gap['id'] {
+  const areAcknowledged =
+    !readOperations.has(op) && operations.every((each) => isAcknowledgement(each));
+  return plainWrites.has(op) || areAcknowledged ? 'unread-reply' : 'ignored-result';
 }
 
 const recordedFields = (operations: readonly Operation[]): Field[] =>

@@ -18,7 +18,7 @@ import {
   type IsolationLevel,
 } from '../consistency.ts';
 import { runSync } from '../coroutine.ts';
-import { withFindings, type GapOptions, type HistoryFindings } from '../evidence.ts';
+import { withFindings, type HistoryFindings } from '../evidence.ts';
 import { showValue } from '../../../base/text/showValue.ts';
 import { transactionUse } from '../models/transactionModel.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
@@ -71,7 +71,7 @@ export interface TransactionResult {
   readonly order?: readonly Operation[];
 }
 
-export interface TransactionOptions extends GapOptions {
+export interface TransactionOptions {
   /** The time limit for searching the version orders that the reads leave open. Default: 10 s. */
   readonly limitMs?: number;
   /** The initial value of every key. Default: null. */
@@ -83,7 +83,7 @@ export interface TransactionOptions extends GapOptions {
  * search for a version order is inconclusive within `limitMs`.
  * @throws {@link HistoryError} if a non-null value is written twice to one key.
  */
-export function checkTransactions(
+export function searchTransactions(
   history: readonly Operation[],
   level: IsolationLevel = 'strict-serializable',
   options: TransactionOptions = {},
@@ -95,6 +95,7 @@ export function checkTransactions(
     result.verdict === 'ok' &&
     history.some((each) => each.status === 'ok' && transactionUse(each).role === 'observation') &&
     history.every(({ value, status }) => status === 'fail' || (value as unknown[]).length <= 1);
+  const next = 'Record transactions with several reads and writes, each as one "txn" operation.';
   const accounting = {
     consistency: level,
     useOf: transactionUse,
@@ -102,10 +103,10 @@ export function checkTransactions(
     usesRealTime: dependsOnRealTime(consistency),
     usesProcesses: dependsOnProcesses(consistency),
     gaps: isTrivial
-      ? [gap('trivial-transactions', 'no transaction has more than one statement')]
+      ? [gap('weak-workload', 'no transaction has more than one statement', { next })]
       : [],
   };
-  return runSync(withFindings(result, history, accounting, options));
+  return runSync(withFindings(result, history, accounting));
 }
 
 function decideLevel(

@@ -16,7 +16,7 @@
  */
 import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
 import { causalLevels, type CausalLevel } from '../consistency.ts';
-import { withFindings, type GapOptions } from '../evidence.ts';
+import { withFindings } from '../evidence.ts';
 import { withinMemory } from '../withinMemory.ts';
 import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
@@ -28,7 +28,7 @@ import { sessionAccounting, versionsOf, type Versions } from './versions.ts';
 /** The memory limit for the vector clocks, in entries: operations times sessions. */
 export const causalCellsMax = 400_000_000;
 
-export interface CausalOptions extends GapOptions {
+export interface CausalOptions {
   readonly limitMs?: number;
   /** The initial value of every key. Default: null. */
   readonly init?: unknown;
@@ -39,22 +39,22 @@ export interface CausalOptions extends GapOptions {
  * @throws {@link HistoryError} unless written values are unique per key and differ from null and
  * `init`.
  */
-export function checkCausal(
+export function searchCausal(
   history: readonly Operation[],
   level: CausalLevel = 'causal',
   options: CausalOptions = {},
 ): CheckedHistory {
-  return runSync(checkCausalYielding(history, level, options));
+  return runSync(searchCausalYielding(history, level, options));
 }
 
-export function* checkCausalYielding(
+export function* searchCausalYielding(
   history: readonly Operation[],
   level: CausalLevel,
   options: CausalOptions,
 ): Coroutine<CheckedHistory> {
   requireOneOf('causal level', level, causalLevels);
   const result = yield* withinMemory(history.length, findBadPattern(history, level, options));
-  return yield* withFindings(result, history, sessionAccounting(level), options);
+  return yield* withFindings(result, history, sessionAccounting(level));
 }
 
 function* findBadPattern(

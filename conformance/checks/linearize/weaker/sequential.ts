@@ -42,24 +42,24 @@ import { compileModel } from '../models/compileModel.ts';
  * Checks sequential consistency: whether some legal order of all operations preserves the order
  * within each process, regardless of real time.
  */
-export function checkSequential(
+export function searchSequential(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions = {},
 ): CheckedHistory {
-  return runSync(checkSequentialYielding(history, model, options));
+  return runSync(searchSequentialYielding(history, model, options));
 }
 
-/** Like {@link checkSequential}, but yields to the event loop and can be aborted. */
-export function checkSequentialAsync(
+/** Like {@link searchSequential}, but yields to the event loop and can be aborted. */
+export function searchSequentialAsync(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions & { readonly signal?: AbortSignal } = {},
 ): Promise<CheckedHistory> {
-  return runYielding(checkSequentialYielding(history, model, options), options.signal);
+  return runYielding(searchSequentialYielding(history, model, options), options.signal);
 }
 
-function* checkSequentialYielding(
+function* searchSequentialYielding(
   history: readonly Operation[] | Columns,
   givenModel: Model,
   options: CheckOptions,
@@ -68,7 +68,7 @@ function* checkSequentialYielding(
   const columns = 'table' in history ? { ...history } : yield* toColumnsYielding(history);
   const work = restartIfStale(() => searchSequentialOrder(columns, model, options));
   const result = yield* withinMemory(columns.count, work);
-  return yield* withFindings(result, columns, modelAccounting('sequential', model), options);
+  return yield* withFindings(result, columns, modelAccounting('sequential', model));
 }
 
 function* searchSequentialOrder(

@@ -18,7 +18,7 @@ import { pushTo } from '../../../base/collections/groupBy.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { sessionGuarantees, type SessionGuarantee } from '../consistency.ts';
 import { runSync } from '../coroutine.ts';
-import { withFindings, type GapOptions } from '../evidence.ts';
+import { withFindings } from '../evidence.ts';
 import { showValue } from '../../../base/text/showValue.ts';
 import type { CheckedHistory, HistoryResult } from '../linearizability.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
@@ -47,11 +47,11 @@ interface SessionViolation {
  * process is a session. Unsuccessful `cas` operations are ignored. Repeated values need a search,
  * which gives `unknown` after `limitMs` milliseconds (default: 10,000).
  */
-export function checkSessions(
+export function searchSessions(
   history: readonly Operation[],
   guarantees: readonly SessionGuarantee[],
   init: unknown = null,
-  options: GapOptions & { readonly limitMs?: number } = {},
+  options: { readonly limitMs?: number } = {},
 ): CheckedHistory {
   for (const each of guarantees) requireOneOf('session guarantee', each, sessionGuarantees);
   // Matches each read with the write that it read from. `false` allows repeated values.
@@ -67,7 +67,7 @@ export function checkSessions(
       : { verdict: 'violation', ...counts, ...found };
   const accounting = sessionAccounting(`session=${guarantees.join(',')}`);
   const gaps = result.verdict === 'ok' ? vacuousGuaranteeGaps(versions, guarantees) : [];
-  return runSync(withFindings(result, history, { ...accounting, gaps }, options));
+  return runSync(withFindings(result, history, { ...accounting, gaps }));
 }
 
 /** The two accesses of a process to a key that each guarantee puts in order. */
@@ -107,7 +107,7 @@ function vacuousGuaranteeGaps(
     .filter((name) => missing.has(orderedAccesses[name]))
     .map((name) => {
       const text = `${name} could not fail: no process ${orderedAccesses[name]} the same key`;
-      return gap('no-process-order', text, { name, next });
+      return gap('nothing-checked', text, { name, next });
     });
 }
 

@@ -12,12 +12,7 @@ import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { sessionGuarantees, type SessionGuarantee } from '../consistency.ts';
 import { runSync } from '../coroutine.ts';
-import {
-  withFindings,
-  type Accounting,
-  type GapOptions,
-  type HistoryFindings,
-} from '../evidence.ts';
+import { withFindings, type Accounting, type HistoryFindings } from '../evidence.ts';
 import type { ResultUse } from '../model.ts';
 import { ignoredRead, write } from '../models/resultUse.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
@@ -34,7 +29,7 @@ import {
 } from './versions.ts';
 
 /** The requirements that {@link checkStaleness} enforces. */
-export interface StalenessBounds extends GapOptions {
+export interface StalenessBounds {
   /**
    * Maximum time from the completion of a definitely newer write to the start of a read, in the
    * history's time unit. Default: unbounded.
@@ -79,7 +74,7 @@ export interface StalenessReport {
  * `bounds`. Writes are ordered by log position or else by real time, so concurrent writes without
  * positions never make each other stale.
  */
-export function checkStaleness(
+export function searchStaleness(
   history: readonly Operation[],
   bounds: StalenessBounds = {},
 ): StalenessReport & HistoryFindings {
@@ -90,11 +85,14 @@ export function checkStaleness(
   const answered = operations.filter((each) => each.status === 'ok' && isEventualRead(each));
   const accounting = stalenessAccounting(bounds, answered.length - report.reads);
   const gaps = [...(accounting.gaps ?? []), ...looseBoundGaps(operations, bounds)];
-  return runSync(withFindings(report, history, { ...accounting, gaps }, bounds));
+  return runSync(withFindings(report, history, { ...accounting, gaps }));
 }
 
 /** No read can be staler than the time from the first write to the last eventual read. */
-function looseBoundGaps(history: readonly Operation[], { staleness }: StalenessBounds): Gap[] {
+function looseBoundGaps(
+  history: readonly Operation[],
+  { staleness, sessions = [] }: StalenessBounds,
+): Gap[] {
   let [firstWrite, lastRead] = [Infinity, -Infinity];
   for (const operation of history) {
     if (operation.status !== 'ok') continue;
@@ -107,7 +105,8 @@ function looseBoundGaps(history: readonly Operation[], { staleness }: StalenessB
   const text = `no read could exceed the bound ${staleness}: the last one begins ${Math.max(0, span)} time units after the first write`;
   const next =
     "Record a run that lasts longer than the bound, which is in the unit of the history's times.";
-  return [gap('unbounded-staleness', text, { next })];
+  // Session guarantees could still have failed.
+  return [gap(sessions.length > 0 ? 'weak-workload' : 'nothing-checked', text, { next })];
 }
 
 const unmarkedRead: ResultUse = {
@@ -129,15 +128,27 @@ export function stalenessAccounting(
     return operation.op === 'cas' ? write : unmarkedRead;
   };
   const gaps: Gap[] = [];
-  if (staleness === undefined && !usesProcesses)
-    gaps.push(gap('unbounded-staleness', 'no bound was given, so any staleness passes'));
+  if (staleness === undefined && !usesProcesses) {
+    const next = 'Pass the bound as "staleness", or session guarantees as "sessions".';
+    gaps.push(gap('nothing-checked', 'no bound was given, so any staleness passes', { next }));
+  }
   if (unmeasuredReads > 0) {
     const text = 'an eventual read of a value that had not been written is not measured';
-    const next = 'Check the history with checkHistory, which rejects such a read.';
+    const next = 'Check the history with checkLinearizable, which rejects such a read.';
     gaps.push(gap('ignored-result', text, { count: unmeasuredReads, next }));
   }
   const consistency = staleness === undefined ? 'staleness' : `staleness=${staleness}`;
-  return { consistency, useOf, isKeyed: true, usesRealTime: true, usesProcesses, gaps };
+  const skipsResult = (operation: Operation): boolean =>
+    useOf(operation) === unmarkedRead || (operation.op === 'cas' && operation.result === false);
+  return {
+    consistency,
+    useOf,
+    skipsResult,
+    isKeyed: true,
+    usesRealTime: true,
+    usesProcesses,
+    gaps,
+  };
 }
 
 function measureAndCompare(

@@ -194,6 +194,7 @@ export function sessionAccounting(consistency: string): Accounting {
   return {
     consistency,
     useOf: versionUse,
+    skipsResult: ({ op, result }) => op === 'cas' && result === false,
     isKeyed: true,
     usesRealTime: false,
     usesProcesses: true,

@@ -3,12 +3,10 @@
 // write's `position` is its index in the store's log.
 
 import { describe, expect, it } from 'vitest';
-import {
-  checkCausal,
-  checkSequential,
-  checkSessions,
-  kv,
-} from '../../../../conformance/history.ts';
+import { kv } from '../../../../conformance/history.ts';
+import { searchSequential } from '../../../../conformance/checks/linearize/weaker/sequential.ts';
+import { searchCausal } from '../../../../conformance/checks/linearize/weaker/causal.ts';
+import { searchSessions } from '../../../../conformance/checks/linearize/weaker/sessions.ts';
 import type { Operation, SessionGuarantee } from '../../../../conformance/history.ts';
 import { causalOrderExists, partialOrders, sequentialOrderExists } from './consistencyOracle.ts';
 import { randomFrom } from './generator.ts';
@@ -50,17 +48,17 @@ function randomHistory(random: Random, size: number, infoPercent: number): Opera
   );
 }
 
-describe('checkSequential', () => {
+describe('searchSequential', () => {
   it('allows stale reads, but not two processes that see two writes in opposite orders', () => {
     const stale = sequentialHistory([1, 'put', 'x', 1], [2, 'get', 'x', null]);
-    expect(checkSequential(stale, kv).verdict).toBe('ok');
+    expect(searchSequential(stale, kv).verdict).toBe('ok');
     const opposite = sequentialHistory(
       [1, 'put', 'x', 1],
       [2, 'put', 'y', 2],
       [1, 'get', 'y', null],
       [2, 'get', 'x', null],
     );
-    const result = checkSequential(opposite, kv);
+    const result = searchSequential(opposite, kv);
     expect(result.verdict).toBe('violation');
     expect(result.operationsInvolved).toHaveLength(4);
     expect(result.reason).toContain('preserves program order');
@@ -71,7 +69,7 @@ describe('checkSequential', () => {
     for (let run = 0; run < (isLong ? 50_000 : 400); run += 1) {
       const random = randomFrom(seed + run);
       const history = randomHistory(random, 2 + random(6), 20);
-      const { verdict, operationsInvolved } = checkSequential(history, kv);
+      const { verdict, operationsInvolved } = searchSequential(history, kv);
       counts[verdict] += 1;
       const expected = sequentialOrderExists(history) ? 'ok' : 'violation';
       expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
@@ -83,7 +81,7 @@ describe('checkSequential', () => {
   });
 });
 
-describe('checkCausal', () => {
+describe('searchCausal', () => {
   it.each([
     ['ThinAirRead', 'causal', sequentialHistory([1, 'get', 'x', 9])],
     ['WriteCOInitRead', 'causal', sequentialHistory([1, 'put', 'x', 1], [1, 'get', 'x', null])],
@@ -131,7 +129,7 @@ describe('checkCausal', () => {
       ),
     ],
   ] as const)('reports %s', (name, level, history) => {
-    const result = checkCausal(history, level);
+    const result = searchCausal(history, level);
     expect(result.verdict).toBe('violation');
     expect(result.anomaly).toBe(name);
     expect(result.reason).toContain(name);
@@ -147,7 +145,7 @@ describe('checkCausal', () => {
         const random = randomFrom(seed + run);
         const size = 2 + random(4);
         const history = randomHistory(random, size, 0);
-        const { verdict } = checkCausal(history, level);
+        const { verdict } = searchCausal(history, level);
         counts[verdict] += 1;
         const holds = causalOrderExists(history, level, orders[size] as (typeof orders)[0]);
         const text = `seed ${seed + run} ${JSON.stringify(history)}`;
@@ -158,7 +156,7 @@ describe('checkCausal', () => {
   );
 });
 
-describe('checkSessions', () => {
+describe('searchSessions', () => {
   const makeConcurrent = (history: Operation[]): Operation[] =>
     history.map((operation, at) => ({ ...operation, invoke: at, return: 100 + at }));
 
@@ -174,7 +172,7 @@ describe('checkSessions', () => {
       ),
     ],
   ] as const)('detects a violation of %s', (guarantee, history) => {
-    const result = checkSessions(history, [guarantee]);
+    const result = searchSessions(history, [guarantee]);
     expect(result.verdict).toBe('violation');
     expect(result.anomaly).toBe(guarantee);
   });
@@ -197,8 +195,8 @@ describe('checkSessions', () => {
           }
         : operation,
     );
-    expect(checkSessions(history, [guarantee]).verdict).toBe('ok');
-    expect(checkSessions(withPositions, [guarantee]).anomaly).toBe(guarantee);
+    expect(searchSessions(history, [guarantee]).verdict).toBe('ok');
+    expect(searchSessions(withPositions, [guarantee]).anomaly).toBe(guarantee);
   });
 
   it('detects a history that only a combination of guarantees forbids', () => {
@@ -211,8 +209,8 @@ describe('checkSessions', () => {
         [2, 'get', 'x', 1],
       ),
     );
-    expect(checkSessions(history, ['monotonic-reads']).verdict).toBe('ok');
-    expect(checkSessions(history, bothGuarantees).anomaly).toBe(
+    expect(searchSessions(history, ['monotonic-reads']).verdict).toBe('ok');
+    expect(searchSessions(history, bothGuarantees).anomaly).toBe(
       'monotonic-reads and monotonic-writes',
     );
   });

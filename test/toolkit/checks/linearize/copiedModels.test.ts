@@ -8,7 +8,6 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { compileModel } from '../../../../conformance/checks/linearize/models/compileModel.ts';
 import {
   checkLinearizable,
-  checkSequential,
   counter,
   kv,
   linearizeFiles,
@@ -18,6 +17,8 @@ import {
   type Model,
   type Operation,
 } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { searchSequential } from '../../../../conformance/checks/linearize/weaker/sequential.ts';
 import { checkHistory } from '../../../../conformance/checks/linearize/checkHistory.ts';
 import { consistencyNamed } from '../../../../conformance/checks/linearize/consistency.ts';
 import { kvModel } from '../../../../conformance/checks/linearize/models/kv.ts';
@@ -105,7 +106,7 @@ const copiers: readonly ((model: Model, fields: object) => Model)[] = [
   (model, fields) => Object.assign(Object.create(model) as Model, fields),
   (model, fields) => {
     const copy = { ...model };
-    checkLinearizable([], copy);
+    searchLinearizable([], copy);
     return Object.assign(copy, fields);
   },
 ];
@@ -139,7 +140,7 @@ describe.each(modelNames)('a copy of %s', (name) => {
       if (!isLong && seed >= 6 && !differs) continue;
       const options = { explainMs: 0 };
       const results = [
-        checkLinearizable(history, model, options),
+        searchLinearizable(history, model, options),
         await checkHistory(toColumns(history), model, { kind: 'linearizable' }, options),
       ];
       expect(
@@ -157,7 +158,7 @@ describe.each(modelNames)('a copy of %s', (name) => {
         throw new Error('it was called');
       };
       for (const copy of copiers)
-        for (const check of [checkLinearizable, checkSequential])
+        for (const check of [searchLinearizable, searchSequential])
           expect(() => check(calls(alphabet[0]!), copy(original, { [field]: fail }))).toThrow(
             'it was called',
           );
@@ -186,14 +187,14 @@ describe('a shortcut', () => {
 
   it('does not stand in for a proxy of the built-in step', () => {
     const step = new Proxy(kv.step, { apply: () => undefined });
-    expect(checkLinearizable(calls(['put', 1]), { ...kv, step }).verdict).toBe('violation');
+    expect(searchLinearizable(calls(['put', 1]), { ...kv, step }).verdict).toBe('violation');
   });
 
   it('ends when the initial state is changed in place', () => {
     const model = { ...queue, init: [] as number[] };
-    expect(checkLinearizable(calls(['dequeue']), model).verdict).toBe('ok');
+    expect(searchLinearizable(calls(['dequeue']), model).verdict).toBe('ok');
     model.init.push(1);
-    expect(checkLinearizable(calls(['dequeue']), model).verdict).toBe('violation');
+    expect(searchLinearizable(calls(['dequeue']), model).verdict).toBe('violation');
   });
 });
 
@@ -205,7 +206,7 @@ describe('a copy with another step', () => {
       randomFrom(1),
     );
     const model: Model = { ...kv, step: (state, operation) => kv.step(state, operation) };
-    expect(checkLinearizable(history, model, { maxSteps: 2000 }).verdict).toBe('ok');
+    expect(searchLinearizable(history, model, { maxSteps: 2000 }).verdict).toBe('ok');
   });
 
   it.each<[string, Call, unknown, number]>([
@@ -218,22 +219,21 @@ describe('a copy with another step', () => {
     };
     const history = calls(read, ['put', 1], ['get'], ...Array<Call>(padding).fill(['put', 2]));
     const overlapping = history.with(0, { ...history[0]!, return: 3 });
-    expect(checkLinearizable(overlapping, { ...kv, init, step }).verdict).toBe('ok');
+    expect(searchLinearizable(overlapping, { ...kv, init, step }).verdict).toBe('ok');
   });
 
   it('is not trusted to compare results', () => {
     const model = { ...counter, step: (count: number) => count };
-    expect(checkLinearizable(calls(['read', null, 7]), model, { gaps: {} }).verdict).toBe(
-      'unknown',
-    );
+    expect(checkLinearizable(calls(['read', null, 7]), model).verdict).toBe('unknown');
   });
 
-  it('is a gap at a level that does not run it', async () => {
-    const columns = toColumns(calls(['put', 1], ['get', null, 1]));
-    const gapsOf = async (model: Model): Promise<string[]> =>
-      (await checkHistory(columns, model, consistencyNamed('causal'))).gaps.map(({ id }) => id);
-    expect(await gapsOf({ ...kv, step: () => undefined })).toContain('ignored-model');
-    expect(await gapsOf({ ...kv, init: 5 })).not.toContain('ignored-model');
+  it('is an error at a level that does not run it', async () => {
+    const history = calls(['put', 1], ['get', null, 1]).map((each) => ({ ...each, process: 1 }));
+    const verdictOf = (model: Model) => fileVerdict(history, { model, consistency: 'causal' });
+    await expect(verdictOf({ ...kv, step: () => undefined })).rejects.toThrow(
+      'cannot run the model',
+    );
+    expect(await verdictOf({ ...kv, init: 5 })).toBe('ok');
   });
 });
 
@@ -252,8 +252,8 @@ describe('the check of a file', () => {
   it.each<[string, Call[], string, LinearizeOptions?]>([
     ['mutex', reads('acquire', 1, 0), 'ok'],
     ['mutex', reads('acquire', 'no'), 'violation'],
-    ['queue', reads('dequeue', '<nil>'), 'ok'],
-    ['kv', [['put', 1], ...reads('get', '1')], 'ok'],
+    ['queue', reads('dequeue', '<nil>'), 'ok', { form: { types: 'converted' } }],
+    ['kv', [['put', 1], ...reads('get', '1')], 'ok', { form: { types: 'converted' } }],
     ['kv', [['delete'], ...reads('get', 0)], 'ok', { init: 0 }],
   ])('keeps the conventions of %s for a wrapped step: %j', async (name, all, verdict, options) => {
     const original = modelNamed(name)!;

@@ -5,15 +5,13 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  checkCausal,
-  checkLinearizable,
-  checkSequential,
-  checkSessions,
-  checkStaleness,
-  checkTransactions,
-  kv,
-} from '../../../../conformance/history.ts';
+import { kv } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { searchSequential } from '../../../../conformance/checks/linearize/weaker/sequential.ts';
+import { searchCausal } from '../../../../conformance/checks/linearize/weaker/causal.ts';
+import { searchSessions } from '../../../../conformance/checks/linearize/weaker/sessions.ts';
+import { searchStaleness } from '../../../../conformance/checks/linearize/weaker/staleness.ts';
+import { searchTransactions } from '../../../../conformance/checks/linearize/transactions/transactions.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import {
   isolationLevels,
@@ -65,7 +63,7 @@ describe.each(workloads)('transactions on %s', (workload) => {
     (level) => {
       expectAgreement(
         transactionHistories(workload),
-        (history) => checkTransactions(history, level),
+        (history) => searchTransactions(history, level),
         (history) => isolationHolds(history, level),
       );
     },
@@ -86,7 +84,7 @@ it.each([...isolationLevels, 'causal'] as const)(
     });
     expectAgreement(
       transactionHistories('registers with deletes'),
-      (history) => checkTransactions(history.map(withZeros), level, { init: 0 }),
+      (history) => searchTransactions(history.map(withZeros), level, { init: 0 }),
       (history) => isolationHolds(history, level),
     );
   },
@@ -97,7 +95,7 @@ it.each(['read-atomic', 'strong-session-read-atomic', 'causal'] as const)(
   (level) => {
     expectAgreement(
       replicatedTransactions,
-      (history) => checkTransactions(history, level),
+      (history) => searchTransactions(history, level),
       (history) => isolationHolds(history, level),
     );
   },
@@ -106,7 +104,7 @@ it.each(['read-atomic', 'strong-session-read-atomic', 'causal'] as const)(
 it('linearizability of transactions on a map of registers agrees with brute-force strict serializability', () => {
   expectAgreement(
     transactionHistories('registers with deletes'),
-    (history) => checkLinearizable(history, multiRegister(null), { explainMs: 0 }),
+    (history) => searchLinearizable(history, multiRegister(null), { explainMs: 0 }),
     (history) => isolationHolds(history, 'strict-serializable'),
   );
 });
@@ -116,7 +114,7 @@ it.each(['causal', 'causal-convergence', 'causal-memory'] as const)(
   (level) => {
     expectAgreement(
       registerHistories({}),
-      (history) => checkCausal(history, level),
+      (history) => searchCausal(history, level),
       (history) => causalityHolds(history, level),
     );
   },
@@ -134,7 +132,7 @@ describe.each([
   it('the linearizability checker agrees with brute force', () => {
     expectAgreement(
       registerHistories({ repeats, cas: true }),
-      (history) => checkLinearizable(history, kv),
+      (history) => searchLinearizable(history, kv),
       isLinearizable,
     );
   });
@@ -142,7 +140,7 @@ describe.each([
   it('the sequential consistency checker agrees with brute force', () => {
     expectAgreement(
       registerHistories({ repeats }),
-      (history) => checkSequential(history, kv),
+      (history) => searchSequential(history, kv),
       (history) => sequentialOrderExists(withoutFailed(history)),
     );
   });
@@ -154,7 +152,7 @@ describe.each([
       () => {
         expectAgreement(
           historiesWithOrWithoutPositions,
-          (history) => checkSessions(history, guarantees),
+          (history) => searchSessions(history, guarantees),
           (history) => byKey(history).every((keyHistory) => guaranteesHold(keyHistory, guarantees)),
         );
       },
@@ -168,7 +166,7 @@ describe.each([
       historiesWithOrWithoutPositions.map((history) =>
         history.map((each) => ({ ...each, eventual: each.op === 'get' })),
       ),
-      (history) => checkStaleness(history, { staleness }),
+      (history) => searchStaleness(history, { staleness }),
       (history) =>
         byKey(history.filter(isWriteOrCompletedRead)).every(
           (keyHistory) => worstStaleness(keyHistory) <= staleness,

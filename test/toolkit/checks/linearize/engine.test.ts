@@ -4,11 +4,14 @@
  */
 import { describe, expect, it } from 'vitest';
 import { generate } from '../../../../bench/history/generate.ts';
-import { checkLinearizable, kv } from '../../../../conformance/history.ts';
-import { checkLinearizableAsync } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { kv } from '../../../../conformance/history.ts';
+import {
+  searchLinearizable,
+  searchLinearizableAsync,
+} from '../../../../conformance/checks/linearize/linearizability.ts';
 import { toColumns } from '../../../../conformance/checks/linearize/columns.ts';
 import type { Operation, Switches } from '../../../../conformance/history.ts';
-import { checkLinearizableYielding } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { searchLinearizableYielding } from '../../../../conformance/checks/linearize/linearizability.ts';
 
 /**
  * A history of puts, appends, cas and deletes on one key. `infoPercent` percent of the outcomes are
@@ -22,7 +25,7 @@ function mixedHistory(clients: number, infoPercent: number): Operation[] {
 }
 
 function check(history: Operation[], switches: Partial<Switches>) {
-  return checkLinearizable(history, kv, { switches, maxSteps: 40_000, explainMs: 0 });
+  return searchLinearizable(history, kv, { switches, maxSteps: 40_000, explainMs: 0 });
 }
 
 describe('search optimizations', () => {
@@ -85,7 +88,7 @@ describe('search optimizations', () => {
     const read: Operation = { ...append(99), op: 'get', value: null, result: null, invoke: 100 };
     const laterRead: Operation = { ...read, process: 98, invoke: 101, return: 102 };
 
-    const result = checkLinearizable([...appends, read, laterRead], kv, {
+    const result = searchLinearizable([...appends, read, laterRead], kv, {
       ...{ maxSteps: 10_000, explainMs: 0 },
       switches: { staleReads: false, uniqueValues: false },
     });
@@ -96,7 +99,7 @@ describe('search optimizations', () => {
 
 describe('a long-running check', () => {
   it('yields at least once per thousand search steps', () => {
-    const coroutine = checkLinearizableYielding(mixedHistory(50, 0), kv, { maxSteps: 50_000 });
+    const coroutine = searchLinearizableYielding(mixedHistory(50, 0), kv, { maxSteps: 50_000 });
     let yields = 0;
     for (;;) {
       const { done, value } = coroutine.next();
@@ -125,7 +128,7 @@ describe('a long-running check', () => {
           return typeof value === 'function' ? (value.bind(target) as unknown) : value;
         },
       });
-      const coroutine = checkLinearizableYielding({ ...columns, status }, kv, {});
+      const coroutine = searchLinearizableYielding({ ...columns, status }, kv, {});
       const accessesPerSlice: number[] = [];
 
       let step = coroutine.next();
@@ -150,7 +153,7 @@ describe('a long-running check', () => {
     });
     setImmediate(() => controller.abort(new Error('enough')));
 
-    const pending = checkLinearizableAsync([...casOperations, ...mixedHistory(50, 0)], kv, {
+    const pending = searchLinearizableAsync([...casOperations, ...mixedHistory(50, 0)], kv, {
       signal: controller.signal,
     });
 
@@ -159,7 +162,7 @@ describe('a long-running check', () => {
 
   it('returns unknown when the search reaches its memory limit', () => {
     // `spent` names the limit that was reached.
-    const { verdict, spent } = checkLinearizable(mixedHistory(50, 0), kv, {
+    const { verdict, spent } = searchLinearizable(mixedHistory(50, 0), kv, {
       maxMemoryBytes: 200_000,
     });
 

@@ -40,7 +40,7 @@ const openGaps = ({ gaps }: FileResult): string[] =>
   gaps.filter(({ isNote, accepted }) => !isNote && !accepted).map(({ id }) => id);
 
 const namesRetypedRead = ({ gaps }: FileResult): boolean =>
-  gaps.some(({ id, name }) => id === 'merged-spellings' && name === 'types');
+  gaps.some(({ id, name }) => id === 'ambiguous-form' && name === 'types');
 
 const timed = (events: readonly object[], name = 'time'): object[] =>
   events.map((event, at) => ({ ...event, [name]: 10 * (at + 1) }));
@@ -245,7 +245,7 @@ describe('events that an id pairs', () => {
     const events = [put(1, 1, 5), { ...reply(1, 1), err: 'deadline' }, get(2, 1), reply(2, 1)];
     const result = await check(timed(events));
     expect(result.verdict).toBe('ok');
-    expect(openGaps(result)).toContain('ambiguous-form');
+    expect(openGaps(result)).toContain('decisive-assumption');
   });
 
   it('are not ordered by their lines if an unknown field may be the time', async () => {
@@ -331,12 +331,12 @@ describe('a read of another type than was written, in EDN', () => {
   it.each([
     ['25', '25.0'],
     [':a', '"a"'],
-  ])('%s as %s passes with a gap, which fails a strict project', async (written, read) => {
+  ])('%s as %s is inconclusive, unless the conversion is declared', async (written, read) => {
     const text = edn(written, read);
     const result = await check(text);
-    expect(result.verdict).toBe('ok');
+    expect(result.verdict).toBe('unknown');
     expect(namesRetypedRead(result)).toBe(true);
-    expect(await verdictOf(text, { gaps: { strict: true } })).toBe('unknown');
+    expect(await verdictOf(text, { form: { types: 'converted' } })).toBe('ok');
   });
 
   it('is inconclusive for a number as a string, unless declared or accepted', async () => {
@@ -344,7 +344,7 @@ describe('a read of another type than was written, in EDN', () => {
     expect(await verdictOf(text)).toBe('unknown');
     expect(await verdictOf(text, { form: { types: 'converted' } })).toBe('ok');
     expect(
-      await verdictOf(text, { gaps: { accept: { 'normalized-values': 'a store of strings' } } }),
+      await verdictOf(text, { gaps: { accept: { 'ambiguous-form:types': 'a store of strings' } } }),
     ).toBe('ok');
   });
 
@@ -447,6 +447,11 @@ describe('the types of values in EDN', () => {
     ['a value that is also a key', jepsen(['write', '[1 1.0]'], ['read', '[1 nil]', '[1 1]'])],
     ['a set', jepsen(['add', '1'], ['add', '2'], ['read', 'nil', '[1.0 2]'])],
     ['a transaction', jepsen(['', '[[:append 1 5]]'], ['', '[[:r 1 nil]]', '[[:r 1 [5.0]]]'])],
+    ['the keys of a map', jepsen(['write', '{:x 1}'], ['read', 'nil', '{"x" 1}'])],
+    [
+      'values that were both written',
+      jepsen(['write', ':a'], ['write', '"a"'], ['read', 'nil', ':a']),
+    ],
     ['a wrapped history', `{:history [${retyped}]}`],
     ['a log', '0 :invoke :write :a\n0 :ok :write :a\n0 :invoke :read nil\n0 :ok :read "a"\n'],
     [
@@ -462,7 +467,6 @@ describe('the types of values in EDN', () => {
   it.each([
     ['a sum', jepsen(['add', '0.5'], ['add', '0.5'], ['read', 'nil', '1.0'], ['add', '1'])],
     ['a size', jepsen(['enqueue', '1.0'], ['size', 'nil', '1'], ['dequeue', 'nil', '1.0'])],
-    ['the keys of a map', jepsen(['write', '{:x 1}'], ['read', 'nil', '{"x" 1}'])],
     ['a key and its value', jepsen(['write', '[1 1.0]'], ['read', '[1 nil]', '[1 1.0]'])],
   ])('may differ in %s', async (_name, text) => {
     const result = await check(text);
@@ -497,7 +501,7 @@ describe('the responses of other recorders', () => {
   it('have no result after a timeout, if only an id leads to their call', async () => {
     const result = await check(afterPut(1, { value: 0, error: 'timeout' }));
     expect(result.verdict).not.toBe('violation');
-    expect(openGaps(result)).toContain('ambiguous-form');
+    expect(openGaps(result)).toContain('decisive-assumption');
   });
 
   it('do not answer another pipelined call if they are repeated', async () => {
@@ -526,7 +530,7 @@ describe('the responses of other recorders', () => {
       { type: 'invoke', process: 1, op: 'read', id: 'x' },
       { type: 'return', process: 1, status: 'ok', result: null },
     ]);
-    expect(gaps).toContainEqual(expect.objectContaining({ id: 'ignored-field', name: 'id' }));
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'suspect-input', name: 'id' }));
   });
 
   it('have a gap if an unread time contradicts their lines', async () => {

@@ -9,6 +9,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import {
   checkCausal,
   checkLinearizable,
+  checkSequential,
   checkSessions,
   checkStaleness,
   checkTransactions,
@@ -30,6 +31,10 @@ function write(name: string, history: readonly object[] | string): string {
   writeFileSync(join(folder, name), lines.join('\n'));
   return join(folder, name);
 }
+
+const blockingIds = /^(?:ignored-|ambiguous-form|mixed-clocks|nothing-checked)/;
+const verdictWith = (ids: readonly string[]): string =>
+  ids.some((id) => blockingIds.test(id)) ? 'unknown' : 'ok';
 
 const checkFile = (history: readonly object[] | string, options: LinearizeOptions = {}) =>
   linearizeFiles([write('h', history)], options);
@@ -70,24 +75,22 @@ describe('the claims of a history', () => {
       expect((await checkFile(history, { consistency })).verdict).toBe('unknown');
   });
 
-  it('decide the verdict of a single check only if it is given a policy', () => {
+  it('decide the verdict of each function of the library', () => {
     const history = calls(['put', 1], ['get', null, null, timedOut]);
-    expect(checkLinearizable(history, kv)).toMatchObject({
-      verdict: 'ok',
-      gaps: [{ isFatal: true }],
-    });
     const unanswered = calls(
       ['txn', [['w', 'k', 1]], []],
       ['txn', [['r', 'k', null]], null, timedOut],
     );
     const verdicts = [
-      checkLinearizable(history, kv, { gaps: {} }),
-      checkCausal(history, 'causal', { gaps: {} }),
-      checkSessions(history, ['monotonic-reads'], null, { gaps: {} }),
-      checkStaleness(history, { staleness: 1, gaps: {} }),
-      checkTransactions(unanswered, 'serializable', { gaps: {} }),
+      checkLinearizable([], kv),
+      checkLinearizable(history, kv),
+      checkSequential(history, kv),
+      checkCausal(history),
+      checkSessions(history, ['monotonic-reads']),
+      checkStaleness(history, { staleness: 1 }),
+      checkTransactions(unanswered, 'serializable'),
     ].map(({ verdict }) => verdict);
-    expect(verdicts).toEqual(Array(5).fill('unknown'));
+    expect(verdicts).toEqual(Array(7).fill('unknown'));
   });
 });
 
@@ -96,7 +99,8 @@ describe('a consistent history has a gap', () => {
   const get: Call = ['get', null, 1];
   const atOnce = { invoke: 0, return: 0 };
   it.each<[string, string, readonly Call[], LinearizeOptions?]>([
-    ['ignored-result:put', 'a put returns false', [['put', 1, false], get]],
+    ['unread-reply:put', 'a put returns a version', [['put', 1, 7], get]],
+    ['unread-reply:acquire', 'a lock returns a token', [['acquire', null, 7]]],
     [
       'ignored-result:add',
       'a set returns a count',
@@ -106,23 +110,23 @@ describe('a consistent history has a gap', () => {
       ],
     ],
     [
-      'ignored-result:enqueue',
-      'a queue is full',
+      'unread-reply:enqueue',
+      'a queue returns its length',
       [
-        ['enqueue', 1, 'full'],
+        ['enqueue', 1, 9],
         ['dequeue', null, 1],
       ],
     ],
     ['ignored-result:acquire', 'a lock returns a word', [['acquire', null, 'busy']]],
     ['ignored-result:get', 'an answer is unknown', [put, get, ['get', null, 1, timedOut]]],
     [
-      'ignored-result:cas',
+      'unread-reply:cas',
       'the level skips a cas',
       [put, ['cas', [1, 2], false], get],
       { consistency: 'causal' },
     ],
     [
-      'ignored-result:get',
+      'unread-reply:get',
       'the level skips a read',
       [put, get, ['get', null, 1, { eventual: true }]],
       { consistency: 'staleness=1' },
@@ -131,20 +135,21 @@ describe('a consistent history has a gap', () => {
     ['unchecked-operation:put', 'other keys are read', [put, ['get', null, null, { key: 'j' }]]],
     ['unchecked-operation:put', 'reads precede all writes', [['get'], put]],
     ['unchecked-operation:put', 'no write completes', [['put', 1, null, timedOut], get]],
-    ['constant-values', 'values are dropped', [['put'], ['get']]],
-    ['constant-values', 'values are all alike', [put, put, get]],
-    ['normalized-values', 'reads return strings', [put, ['get', null, '1']]],
+    ['weak-workload', 'values are dropped', [['put'], ['get']]],
+    ['weak-workload', 'values are all alike', [put, put, get]],
+    ['ambiguous-form:types', 'reads return strings', [put, ['get', null, '1']]],
     ['eventual-reads', 'a read is eventual', [put, ['get', null, null, { eventual: true }]]],
     [
-      'no-real-time-order',
+      'coarse-times',
       'the clock stands still',
       [
         ['put', 1, null, atOnce],
         ['get', null, null, atOnce],
+        ['get', null, 1],
       ],
     ],
     [
-      'no-process-order',
+      'nothing-checked',
       'requests are processes',
       [put, ['get', null, null, { process: 2 }]],
       { consistency: 'session' },
@@ -157,7 +162,7 @@ describe('a consistent history has a gap', () => {
     ],
   ])('%s if %s', async (expected, _title, history, options = {}) => {
     const result = await checkFile(calls(...history), options);
-    expect([result.verdict, gapsOf(result)]).toEqual(['ok', [expected]]);
+    expect([result.verdict, gapsOf(result)]).toEqual([verdictWith([expected]), [expected]]);
     const strict = await checkFile(calls(...history), { ...options, gaps: { strict: true } });
     expect(strict.verdict).toBe('unknown');
   });
@@ -217,7 +222,7 @@ describe("a recorder's mistake is a gap", () => {
     ],
     [
       'two origins',
-      ['mixed-clocks'],
+      ['suspect-input'],
       second(({ invoke }) => ({ invoke: 3600 + invoke, return: 3601 + invoke })),
     ],
     [
@@ -228,7 +233,7 @@ describe("a recorder's mistake is a gap", () => {
         return { invoke: time, return: time };
       }),
     ],
-    ['a key per client', ['isolated-processes'], second(() => ({ key: 'other' }))],
+    ['a key per client', ['weak-workload'], second(() => ({ key: 'other' }))],
     [
       'a token per session',
       ['merged-operations'],
@@ -245,18 +250,18 @@ describe("a recorder's mistake is a gap", () => {
     ],
     [
       'a missing value as a failure',
-      ['missing-outcomes:get'],
+      ['suspect-input:get'],
       calls(['put', 1], ['get', null, 1], ['get', null, null, failed]),
     ],
     ['a fault', [], calls(['put', 1], lost, ['get', null, 1], ['get', null, null, failed])],
     [
       'a client that always fails',
-      ['missing-outcomes'],
+      ['suspect-input'],
       calls(lost, ['put', 1], lost, ['get', null, 1], lost),
     ],
     [
       'a response that is not logged',
-      ['missing-outcomes'],
+      ['suspect-input'],
       [
         { type: 'invoke', process: 1, op: 'get', key: 'k' },
         { type: 'invoke', process: 2, op: 'get', key: 'k' },
@@ -265,14 +270,7 @@ describe("a recorder's mistake is a gap", () => {
     ],
   ])('%s: %j', async (_title, expected, history) => {
     const result = await checkFile(history);
-    expect([result.verdict, gapsOf(result)]).toEqual(['ok', expected]);
-  });
-
-  it('a file per client, but not a file per run', async () => {
-    const clients = [write('c1', shared.slice(0, 2)), write('c2', shared.slice(2))];
-    expect(gapsOf(await linearizeFiles(clients, {}))).toEqual(['isolated-processes']);
-    const runs = [write('r1', shared), write('r2', shared)];
-    expect(gapsOf(await linearizeFiles(runs, {}))).toEqual([]);
+    expect([result.verdict, gapsOf(result)]).toEqual([verdictWith(expected), expected]);
   });
 });
 
@@ -334,8 +332,8 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
       [put, ['put', 2, null, at(3, 3, 1)], ['get', null, 1, at(3, 3)]],
     ],
     ['a harmless tie', [], [put, overwrite, ['get', null, 2, at(3, 4)]]],
-    ['a position that restarts', assumed('positions'), positions(0), monotonic],
-    ['a constant position', assumed('positions'), positions(9), monotonic],
+    ['a position that restarts', ['ambiguous-form:positions'], positions(0), monotonic],
+    ['a constant position', ['ambiguous-form:positions'], positions(9), monotonic],
     ['a position that grows', [], positions(10), monotonic],
     ['an abort as a timeout', assumed('outcomes'), [abort, readX]],
     [
@@ -349,19 +347,19 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
       [abort, ['txn', [['w', 'x', 2]], null, { status: 'fail' }], readX],
     ],
     ['a put that timed out', [], [put, ['put', 2, null, timedOut], ['get', null, 2]]],
-    ['a partition by value', assumed('partitions'), twoGrants, lock(({ value }) => value)],
+    ['a partition by value', ['ambiguous-form:partitions'], twoGrants, lock(({ value }) => value)],
     ['a partition within a key', [], twoGrants, lock(({ key, value }) => [key, value])],
-    ['single statements', ['trivial-transactions'], [['txn', [['w', 'x', 1]], []], readX]],
+    ['single statements', ['weak-workload'], [['txn', [['w', 'x', 1]], []], readX]],
     [
       'a bound in another unit',
-      ['unbounded-staleness'],
+      ['nothing-checked'],
       [put, eventual],
       { consistency: 'staleness=500' },
     ],
     ['a fractional bound', [], [put, eventual], { consistency: 'staleness=0.5' }],
     [
       'a writer that never reads',
-      ['no-process-order:read-your-writes'],
+      ['nothing-checked:read-your-writes'],
       positions(10),
       { consistency: 'session=read-your-writes' },
     ],
@@ -377,7 +375,7 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     ],
     [
       'a key in upper case',
-      ['mixed-types:spellings'],
+      ['ambiguous-form:names'],
       [put, get, ['get', null, null, { key: 'K' }]],
     ],
     [
@@ -387,7 +385,7 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     ],
     [
       'a padded key in a transaction',
-      ['mixed-types:spellings'],
+      ['ambiguous-form:names'],
       [
         ['txn', twoWrites, []],
         ['txn', [['r', 'x ', null]], [null]],
@@ -395,7 +393,7 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     ],
     [
       'a process as a string',
-      ['mixed-types:spellings'],
+      ['ambiguous-form:names'],
       [put, get, ['get', null, null, { process: '1' }]],
       { consistency: 'sequential' },
     ],
@@ -412,7 +410,7 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     ['an exact model', [], [['get', null, 0], put, get], cell((state, result) => result === state)],
   ])('%s: %j', async (_title, expected, history, options = {}) => {
     const result = await checkFile(calls(...history), options);
-    expect([result.verdict, gapsOf(result)]).toEqual(['ok', expected]);
+    expect([result.verdict, gapsOf(result)]).toEqual([verdictWith(expected), expected]);
   });
 
   it('a result in the value column of a table', async () => {
@@ -426,18 +424,15 @@ describe('a pass that rests on an assumption, or could not have failed, has a ga
     expect((await checkFile(history, { gaps: { strict: true } })).verdict).toBe('unknown');
   });
 
-  it.each<[string, Call[]]>([
-    ['ignored-field', [put, ['get', null, 1, { requestId: 7 }]]],
-    [
-      'no-real-time-order',
-      [
-        ['put', 1, null, at(1, 1)],
-        ['get', null, 1, at(1, 1)],
-      ],
-    ],
-  ])('but a harmless %s is a note', async (id, history) => {
-    const result = await checkFile(calls(...history), { gaps: { strict: true } });
-    expect(result).toMatchObject({ verdict: 'ok', gaps: [{ id, isNote: true }] });
+  it('but a harmless field is a note', async () => {
+    const history = calls(put, ['get', null, 1, { requestId: 7 }]);
+    const result = await checkFile(history, { gaps: { strict: true } });
+    expect(result).toMatchObject({ verdict: 'ok', gaps: [{ id: 'suspect-input' }] });
+  });
+
+  it('but equal times are not, if the history passes in the order of its lines', async () => {
+    const history = calls(['put', 1, null, at(1, 1)], ['get', null, 1, at(1, 1)]);
+    expect(await checkFile(history)).toMatchObject({ verdict: 'ok', gaps: [] });
   });
 });
 
@@ -482,7 +477,7 @@ describe('a flag means the same in every format', () => {
   it.each([csv('a'), csv('17'), `${csv('a').replace(',b,', ',0,')}1,cas,k,0,c,0,5,6\n`])(
     'has a gap for the values in %s',
     async (text) => {
-      expect(await outcomeOf(text)).toEqual(['ok', 'ignored-field']);
+      expect(await outcomeOf(text)).toEqual(['ok', 'unread-reply']);
     },
   );
 
@@ -502,15 +497,19 @@ describe('a flag means the same in every format', () => {
 
   it('has a gap for a lock or a transfer that always returns 0', async () => {
     const lock = calls(['acquire', null, 0], ['release', null, 'OK']);
-    expect(await outcomeOf(lock)).toEqual(['ok', 'ignored-result', 'ambiguous-form']);
+    expect(await outcomeOf(lock)).toEqual(['unknown', 'ignored-result', 'ambiguous-form']);
     expect(await outcomeOf(calls(['acquire', null, 0]))).toEqual([
-      'ok',
+      'unknown',
       'ignored-result',
       'ambiguous-form',
     ]);
     const transfer = calls(['transfer', { from: 'a', to: 'b', amount: 1 }, 0]);
     const options = { model: 'bank', init: { a: 1, b: 0 } };
-    expect(await outcomeOf(transfer, options)).toEqual(['ok', 'ignored-result', 'ambiguous-form']);
+    expect(await outcomeOf(transfer, options)).toEqual([
+      'unknown',
+      'ignored-result',
+      'ambiguous-form',
+    ]);
   });
 });
 
@@ -569,7 +568,7 @@ describe("a user's model", () => {
     ['rejects with null', (state, result) => (state === result ? state : null)],
     ['returns whether the result is right', (state, result) => state === result],
   ])('earns no pass if it %s', (_title, read) => {
-    const result = checkLinearizable(history, modelWith(read), { gaps: {} });
+    const result = checkLinearizable(history, modelWith(read));
     expect(result.verdict).toBe('unknown');
     expect(gapsOf(result)).toEqual([nothingCompared, 'ignored-result:get']);
   });

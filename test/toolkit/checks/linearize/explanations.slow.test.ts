@@ -2,14 +2,8 @@
 // process 2 invoked the operation at time 3 and got its result at time 4.
 
 import { describe, expect, it } from 'vitest';
-import {
-  bank,
-  checkLinearizable,
-  counter,
-  kv,
-  operationText,
-  queue,
-} from '../../../../conformance/history.ts';
+import { bank, counter, kv, operationText, queue } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
 import type { Model, Operation } from '../../../../conformance/history.ts';
 import { fuzz } from './fuzz.ts';
 import { randomFrom } from './generator.ts';
@@ -27,7 +21,7 @@ const operationsOf = (...rows: Row[]): Operation[] =>
   });
 
 const reasonOf = (history: readonly Operation[], model: Model = kv): string | undefined =>
-  checkLinearizable(history, model).reason;
+  searchLinearizable(history, model).reason;
 
 describe('the reason given for a violation', () => {
   it.each<[string, Row[], string]>([
@@ -105,7 +99,7 @@ describe('the reason given for a violation', () => {
       2 * i + 1,
     ]);
     const seen = appends.flatMap(([, suffix], i) => (i === 30 ? [] : [suffix])).join('');
-    const result = checkLinearizable(operationsOf(...appends, ['get', null, seen, 90, 91]), kv);
+    const result = searchLinearizable(operationsOf(...appends, ['get', null, seen, 90, 91]), kv);
 
     expect(result.reason).toContain('does not see append "k" "30," by 31 [60,61]');
     expect(result.operationsInvolved).toHaveLength(14);
@@ -121,7 +115,7 @@ describe('the reason given for a violation', () => {
       ['transfer', { from: 'a', to: 'constructor', amount: 4 }, true, 3, 4],
       ['read', null, { a: 10, constructor: 4 }, 5, 6],
     );
-    const result = checkLinearizable(history, bank);
+    const result = searchLinearizable(history, bank);
 
     expect(result.operationsInvolved).toHaveLength(3);
     expect(result.reason).toContain('impossible while the state is {a: 6, constructor: 4}');
@@ -130,7 +124,7 @@ describe('the reason given for a violation', () => {
   it('uses the descriptions of a user-defined model, and falls back to its own if they throw', () => {
     const history = operationsOf(['enqueue', 'a', null, 1, 2], ['dequeue', null, null, 3, 4]);
     const checkWithDescribe = (describe: Model['describe']) =>
-      checkLinearizable(history, { ...(queue as Model), ...(describe && { describe }) });
+      searchLinearizable(history, { ...(queue as Model), ...(describe && { describe }) });
     const described = checkWithDescribe(({ op }) => `${op}!`);
     const broken = checkWithDescribe(() => {
       throw new Error('no description');
@@ -159,7 +153,7 @@ describe('the reason given for a violation', () => {
   });
 
   it('does not call a value unwritten if an append to an empty key would produce it', () => {
-    const { reason, operationsInvolved } = checkLinearizable(
+    const { reason, operationsInvolved } = searchLinearizable(
       operationsOf(
         ['append', 'a', null, 1, 2],
         ['append', 'b', null, 3, 4],
@@ -173,7 +167,7 @@ describe('the reason given for a violation', () => {
 
   it('shows the end of the longest legal prefix of all operations on the key', () => {
     const puts = Array.from({ length: 150 }, (_, i): Row => ['put', i, null, 10 * i, 10 * i + 1]);
-    const { longestPrefix } = checkLinearizable(
+    const { longestPrefix } = searchLinearizable(
       operationsOf(...puts, ['get', null, 7, 2000, 2001]),
       kv,
     );
@@ -204,7 +198,7 @@ describe('the minimal set of operations that explains a violation', () => {
   it('is contradictory regardless of what the other operations did', { tags: 'full' }, () => {
     let checkedCount = 0;
     const { difference } = fuzz(1000, seed, (history) => {
-      const result = checkLinearizable(history, kv);
+      const result = searchLinearizable(history, kv);
       const hasSpecializedReason = /is stale|does not see|recorded as failed/.test(
         result.reason ?? '',
       );
@@ -223,7 +217,7 @@ describe('the minimal set of operations that explains a violation', () => {
     const sizes: number[] = [];
     for (let run = 0; run < 200; run += 1) {
       const sample = plantWrongRead(randomFrom(seed + run));
-      const result = sample && checkLinearizable(sample.history, kv, { maxSteps: 200_000 });
+      const result = sample && searchLinearizable(sample.history, kv, { maxSteps: 200_000 });
       if (result?.verdict !== 'violation') continue;
       const context = `seed ${seed + run}: ${result.reason}`;
       expect(result.reason, context).toContain(operationText(sample?.changedRead as Operation));
@@ -303,7 +297,7 @@ describe('a reason takes the whole history into account', () => {
     );
     // Null is also the initial value, so only the append makes the read illegal.
     const append = operationsOf(['append', 'b', null, 3, 4]);
-    const explanation = checkLinearizable([...append, failed('delete', null), ...get(null)], kv);
+    const explanation = searchLinearizable([...append, failed('delete', null), ...get(null)], kv);
     expect(explanation.reason).toContain('saw the effect of delete "k" by 9 [1,2]');
     expect(explanation.operationsInvolved?.map(({ op }) => op)).toEqual([
       'delete',

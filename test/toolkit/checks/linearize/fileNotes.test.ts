@@ -26,21 +26,19 @@ const from = (start: number, readAt = start + 2): Operation[] =>
     ['get', null, 1, { process: 2, invoke: readAt, return: start + 3 }],
   );
 
-it('notes a rotated file, but not a later run', async () => {
-  expect(await notesOf(from(4), from(0))).toEqual(['isolated-processes']);
+it('passes later runs of one workload', async () => {
+  expect(await notesOf(from(4), from(0))).toEqual([]);
   expect(await notesOf(from(0), from(500))).toEqual([]);
 });
 
 it('notes a call time that was left at 0', async () => {
-  expect(await notesOf(from(2e12, 0))).toEqual(['mixed-clocks']);
+  expect(await notesOf(from(2e12, 0))).toEqual(['suspect-input']);
 });
 
-it(
-  'notes similar keys in a history that is too long to check twice',
-  { tags: 'slow' },
-  async () => {
-    const reads = Array<Call>(20_000).fill(['get', null, 1]);
-    const history = calls(['put', 1], ['get', null, null, { key: 'k ' }], ...reads);
-    expect(await notesOf(history)).toEqual(['mixed-types']);
-  },
-);
+it('checks similar keys as one, however long the history is', { tags: 'slow' }, async () => {
+  const reads = Array<Call>(20_000).fill(['get', null, 1]);
+  const history = calls(['put', 1], ['get', null, null, { key: 'k ' }], ...reads);
+  const { verdict, gaps } = await linearizeFiles([write('long', history)], {});
+  expect(verdict).toBe('unknown');
+  expect(gaps).toMatchObject([{ id: 'ambiguous-form', name: 'names' }]);
+});

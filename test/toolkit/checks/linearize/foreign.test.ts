@@ -9,15 +9,19 @@ import { packTar } from 'modern-tar';
 import { afterAll, describe, expect, it } from 'vitest';
 import { linearizeFiles, readHistory } from '../../../../conformance/history.ts';
 import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
-import type { FileResult, Operation } from '../../../../conformance/history.ts';
+import type { FileResult, LinearizeOptions, Operation } from '../../../../conformance/history.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-foreign-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-async function check(name: string, content: string | Uint8Array): Promise<FileResult> {
+async function check(
+  name: string,
+  content: string | Uint8Array,
+  options: LinearizeOptions = {},
+): Promise<FileResult> {
   mkdirSync(dirname(join(folder, name)), { recursive: true });
   writeFileSync(join(folder, name), content);
-  const { files } = await linearizeFiles([join(folder, name)], {});
+  const { files } = await linearizeFiles([join(folder, name)], options);
   return files[0] as FileResult;
 }
 
@@ -177,12 +181,12 @@ const histories: readonly (readonly [string, string, string, string])[] = [
   ],
   [
     ...(['transactions by session, one access per line', 'transactions'] as const),
-    'w(1,0,0,0)\nw(2,0,0,0)\nw(1,9,7,1)\nr(2,0,8,2)\nr(1,9,8,2)\n',
+    'w(1,0,0,0)\nw(2,0,0,0)\nw(1,9,7,1)\nr(2,0,8,2)\nr(1,9,8,2)\nr(1,9,8,3)\n',
     'w(1,9,7,1)\nw(1,8,7,2)\nr(1,8,8,3)\nr(1,9,8,4)',
   ],
   [
     ...(['transactions by session in JSON', 'transactions'] as const),
-    '{"params":{"id":1},"data":[[{"events":[["w",1,9]],"committed":true}],[{"events":[["r",1,9],["r",2,null]],"committed":true}]]}',
+    '{"params":{"id":1},"data":[[{"events":[["w",1,9]],"committed":true}],[{"events":[["r",1,9],["r",2,null]],"committed":true},{"events":[["r",1,9]],"committed":true}]]}',
     '[[{"events":[{"Write":{"variable":1,"version":9}}],"committed":false}],[{"events":[{"Read":{"variable":1,"version":9}}],"committed":true}]]',
   ],
 ];
@@ -190,8 +194,10 @@ const histories: readonly (readonly [string, string, string, string])[] = [
 const tarArchive = await packTar([{ header: { name: 'h.jsonl', size: 3 }, body: '{}\n' }]);
 
 describe('histories from other programs, detected by content', () => {
-  it.each(histories)('%s: model %s', async (_name, model, valid, violating) => {
-    const [good, bad] = [await check('x', valid), await check('x', violating)];
+  it.each(histories)('%s: model %s', async (name, model, valid, violating) => {
+    // These formats have no times.
+    const level = name.includes('by session') ? { consistency: 'strong-session-serializable' } : {};
+    const [good, bad] = [await check('x', valid, level), await check('x', violating, level)];
 
     expect([good.verdict, good.model, bad.verdict]).toEqual(['ok', model, 'violation']);
   });

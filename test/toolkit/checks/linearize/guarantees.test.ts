@@ -4,7 +4,9 @@
  * position is a write's index in the store's log.
  */
 import { describe, expect, it } from 'vitest';
-import { checkCausal, checkSessions, checkStaleness } from '../../../../conformance/history.ts';
+import { searchCausal } from '../../../../conformance/checks/linearize/weaker/causal.ts';
+import { searchSessions } from '../../../../conformance/checks/linearize/weaker/sessions.ts';
+import { searchStaleness } from '../../../../conformance/checks/linearize/weaker/staleness.ts';
 import type { Operation, SessionGuarantee } from '../../../../conformance/history.ts';
 import { sessionGuarantees } from '../../../../conformance/checks/linearize/consistency.ts';
 import { randomFrom } from './generator.ts';
@@ -82,31 +84,31 @@ const cases: [string, SessionGuarantee, Operation[]][] = [
 
 describe('a single requested guarantee', () => {
   it.each(cases)('is violated by %s: %s', (_, guarantee, history) => {
-    const report = checkStaleness(history, { sessions: [guarantee] });
+    const report = searchStaleness(history, { sessions: [guarantee] });
 
-    expect(checkSessions(history, [guarantee]).anomaly).toBe(guarantee);
+    expect(searchSessions(history, [guarantee]).anomaly).toBe(guarantee);
     expect(report.verdict).toBe('violation');
     expect(report.broken.map((each) => each.guarantee)).toContain(guarantee);
   });
 
   it('is not blamed if log positions and timestamps contradict each other', () => {
     const history = [put(1, 1, [0, 1], 2), put(2, 2, [2, 3]), put(3, 3, [4, 5], 1)];
-    expect(checkSessions(history, ['monotonic-reads']).anomaly).toBe('no-version-order');
+    expect(searchSessions(history, ['monotonic-reads']).anomaly).toBe('no-version-order');
   });
 });
 
 describe('the source of a read', () => {
   it('cannot be a delete that started after the read', () => {
     const history = [put(1, 1, [0, 1]), get(1, null, [1000, 1001]), remove(2, [2000, 2001])];
-    expect(checkStaleness(history, { staleness: 10 }).reason).toContain('stale by 999');
+    expect(searchStaleness(history, { staleness: 10 }).reason).toContain('stale by 999');
   });
 
   it('cannot be the operation itself, or the next operation of its process', () => {
     const selfReadingCas = { ...put(1, [7, 7], [0, 1]), op: 'cas', result: true };
-    expect(checkSessions([selfReadingCas], sessionGuarantees).anomaly).toBe('phantom');
-    expect(checkCausal([selfReadingCas]).anomaly).toBe('ThinAirRead');
-    expect(checkSessions([get(1, 1, [0, 5]), put(1, 1, [5, 6])], []).anomaly).toBe('future');
-    expect(checkSessions([get(1, 1, [0, 5]), put(2, 1, [5, 6])], []).verdict).toBe('ok');
+    expect(searchSessions([selfReadingCas], sessionGuarantees).anomaly).toBe('phantom');
+    expect(searchCausal([selfReadingCas]).anomaly).toBe('ThinAirRead');
+    expect(searchSessions([get(1, 1, [0, 5]), put(1, 1, [5, 6])], []).anomaly).toBe('future');
+    expect(searchSessions([get(1, 1, [0, 5]), put(2, 1, [5, 6])], []).verdict).toBe('ok');
   });
 });
 
@@ -154,9 +156,9 @@ describe('tiny histories', () => {
         if (!holds && sourceCountPerRead.some((count) => count > 1)) continue;
         counts[holds ? 'ok' : 'violation'] += 1;
         const [expected, text] = [holds ? 'ok' : 'violation', `seed ${seed + run}`];
-        expect(checkSessions(history, sessions).verdict, text).toBe(expected);
+        expect(searchSessions(history, sessions).verdict, text).toBe(expected);
         if (sessions.length === 0 || sourceCountPerRead.includes(0)) continue;
-        expect(checkStaleness(history, { sessions }).verdict, text).toBe(expected);
+        expect(searchStaleness(history, { sessions }).verdict, text).toBe(expected);
       }
       expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(100);
     },
@@ -165,7 +167,7 @@ describe('tiny histories', () => {
   it('have the staleness that the definition gives', { tags: 'slow' }, () => {
     for (let run = 0; run < runs; run += 1) {
       const history = tinyHistory(randomFrom(seed + run));
-      const { worst } = checkStaleness(history);
+      const { worst } = searchStaleness(history);
       expect(worst?.staleness ?? 0, `seed ${seed + run}`).toBe(worstStaleness(history));
     }
   });
@@ -175,7 +177,7 @@ describe('a history with more operations than a function call accepts arguments'
   it('is checked without a stack overflow', { tags: 'slow' }, () => {
     const failedCas = { ...put(1, [1, 2], [0, 0]), op: 'cas', result: false };
     const history = new Array<Operation>(140_000).fill(failedCas);
-    expect(checkSessions(history, ['monotonic-writes']).verdict).toBe('ok');
+    expect(searchSessions(history, ['monotonic-writes']).verdict).toBe('ok');
   });
 });
 
@@ -187,13 +189,13 @@ it('treats attempts with the same idempotency token as one write', () => {
     get(3, 'b', [12, 13]),
   ];
   const sessions = ['read-your-writes'] as const;
-  expect(checkSessions(history, sessions).verdict).toBe('ok');
-  expect(checkStaleness(history, { sessions }).verdict).toBe('ok');
+  expect(searchSessions(history, sessions).verdict).toBe('ok');
+  expect(searchStaleness(history, { sessions }).verdict).toBe('ok');
 });
 
 it('reports the operations that violate a requested guarantee, even for a strongly consistent read', () => {
   const history = [put(1, 'a', [0, 1]), { ...get(1, null, [2, 3]), eventual: false }];
-  expect(checkStaleness(history, { sessions: ['read-your-writes'] })).toMatchObject({
+  expect(searchStaleness(history, { sessions: ['read-your-writes'] })).toMatchObject({
     verdict: 'violation',
     broken: [{ operations: history }],
   });

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { checkLinearizable } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
 import type { Model, Operation } from '../../../../conformance/history.ts';
 import { modelFor } from '../../../../conformance/checks/linearize/userModel.ts';
 
@@ -39,8 +39,8 @@ const throwError = (): never => {
 
 describe('a user-defined model', () => {
   it('is executed and determines the verdict', () => {
-    expect(checkLinearizable(history, stack).verdict).toBe('ok');
-    expect(checkLinearizable([...history, history[2] as Operation], stack).verdict).toBe(
+    expect(searchLinearizable(history, stack).verdict).toBe('ok');
+    expect(searchLinearizable([...history, history[2] as Operation], stack).verdict).toBe(
       'violation',
     );
   });
@@ -61,7 +61,7 @@ describe('a user-defined model', () => {
         return this.#base.name;
       }
     }
-    expect(checkLinearizable(history, new Stack()).verdict).toBe('ok');
+    expect(searchLinearizable(history, new Stack()).verdict).toBe('ok');
   });
 
   let stepCallCount = 0;
@@ -87,7 +87,7 @@ describe('a user-defined model', () => {
     ],
     ['is nondeterministic', { step: () => (stepCallCount += 1) }, 'step is nondeterministic'],
   ])('that %s causes an error instead of a verdict', (_name, overrides, message) => {
-    expect(() => checkLinearizable(history, { ...stack, ...overrides })).toThrow(message);
+    expect(() => searchLinearizable(history, { ...stack, ...overrides })).toThrow(message);
   });
 
   it.each([
@@ -166,7 +166,7 @@ describe('a user-defined model', () => {
 
   it('that leaves no time for an explanation still shows where the search stopped', () => {
     const wrong = [...history, { ...history[2]!, invoke: 6, return: 7 }];
-    const result = checkLinearizable(wrong, { ...stack, init: [] }, { limitMs: 0 });
+    const result = searchLinearizable(wrong, { ...stack, init: [] }, { limitMs: 0 });
     expect(result).toMatchObject({
       reason: 'no order of the 4 operations is legal: none gets past pop = 2 by 1 [6,7]',
       longestPrefix: { placed: 3, state: '[1]', refused: [{ operation: { invoke: 6 } }] },

@@ -3,9 +3,12 @@
 // `eventual` read is an eventually consistent one.
 
 import { describe, expect, it } from 'vitest';
-import { HistoryError, checkLinearizable, historyOf, kv } from '../../../../conformance/history.ts';
+import { HistoryError, historyOf, kv } from '../../../../conformance/history.ts';
 import { allOn } from '../../../../conformance/checks/linearize/search/switches.ts';
-import { checkLinearizableAsync } from '../../../../conformance/checks/linearize/linearizability.ts';
+import {
+  searchLinearizable,
+  searchLinearizableAsync,
+} from '../../../../conformance/checks/linearize/linearizability.ts';
 import type { HistoryEvent, Operation, Switches } from '../../../../conformance/history.ts';
 import { fuzz } from './fuzz.ts';
 import type { FuzzResult } from './fuzz.ts';
@@ -24,7 +27,7 @@ function operationsOf(...rows: Row[]): Operation[] {
   }));
 }
 
-const verdictOf = (history: Operation[]): string => checkLinearizable(history, kv).verdict;
+const verdictOf = (history: Operation[]): string => searchLinearizable(history, kv).verdict;
 
 describe('historyOf', () => {
   const put: HistoryEvent = { type: 'invoke', process: 1, op: 'put', key: 'k', value: 'a' };
@@ -68,7 +71,7 @@ describe('historyOf', () => {
   });
 });
 
-describe('checkLinearizable', () => {
+describe('searchLinearizable', () => {
   it('accepts an empty history and reads of the initial null', () => {
     expect(verdictOf([])).toBe('ok');
     expect(verdictOf(operationsOf(['get', null, null, 0, 1]))).toBe('ok');
@@ -81,7 +84,7 @@ describe('checkLinearizable', () => {
       ['get', null, 'a', 4, 5],
     );
 
-    const result = checkLinearizable(stale, kv);
+    const result = searchLinearizable(stale, kv);
 
     expect(result.verdict).toBe('violation');
     expect(result.key).toBe('k');
@@ -151,7 +154,7 @@ describe('checkLinearizable', () => {
       }),
     );
 
-    const result = checkLinearizable(hardHistory, kv, { maxSteps: 2000 });
+    const result = searchLinearizable(hardHistory, kv, { maxSteps: 2000 });
 
     expect(result.verdict).toBe('unknown');
     expect(result.reason).toContain('"k"');
@@ -168,7 +171,7 @@ describe('the explanation of a violation', () => {
       ['get', null, 'v7', 120, 140],
     );
 
-    const result = checkLinearizable(stale, kv);
+    const result = searchLinearizable(stale, kv);
 
     expect(result.reason).toBe(
       'get "k" = "v7" by 22 [120,140] is stale: put "k" "v9" by 21 [95,101] had completed, ' +
@@ -185,7 +188,7 @@ describe('the explanation of a violation', () => {
     });
     const sameCasTwice = [...operationsOf(['put', 'a', null, 0, 1]), casBy(8), casBy(9)];
 
-    const { longestPrefix, operationsInvolved } = checkLinearizable(sameCasTwice, kv);
+    const { longestPrefix, operationsInvolved } = searchLinearizable(sameCasTwice, kv);
 
     expect(operationsInvolved).toHaveLength(3);
     expect(longestPrefix?.operations.map((operation) => operation.op)).toEqual(['put', 'cas']);
@@ -205,7 +208,7 @@ describe('against brute force', () => {
     );
 
   it(`agrees on ${runs} small histories, both valid and corrupted`, { timeout: 600_000 }, () => {
-    const fuzzResult = fuzz(runs, seed, (history) => checkLinearizable(history, kv));
+    const fuzzResult = fuzz(runs, seed, (history) => searchLinearizable(history, kv));
     report('all switches on', fuzzResult);
     expect(fuzzResult.difference).toBeUndefined();
     expect(fuzzResult.violations).toBeGreaterThan(runs / 10);
@@ -215,7 +218,7 @@ describe('against brute force', () => {
     const fuzzResult = fuzz(runs / 2, seed + 1, (history, random) => {
       const names = Object.keys(allOn) as (keyof Switches)[];
       const switchEntries = names.map((name) => [name, random(2) === 0]);
-      return checkLinearizable(history, kv, { switches: Object.fromEntries(switchEntries) });
+      return searchLinearizable(history, kv, { switches: Object.fromEntries(switchEntries) });
     });
     report('random switches', fuzzResult);
     expect(fuzzResult.difference).toBeUndefined();
@@ -223,7 +226,7 @@ describe('against brute force', () => {
 
   it('reports operations that are a violation on their own', () => {
     fuzz(2000, seed + 2, (history) => {
-      const result = checkLinearizable(history, kv);
+      const result = searchLinearizable(history, kv);
       if (result.verdict === 'violation') {
         const involved = result.operationsInvolved as Operation[];
         expect(isLinearizable(involved), JSON.stringify(history)).toBe(false);
@@ -251,7 +254,7 @@ describe('against brute force', () => {
     ],
   ])('catches a checker that %s', (_name, misinterpret) => {
     const fuzzResult = fuzz(2000, seed + 3, (history) =>
-      checkLinearizable(misinterpret(history), kv),
+      searchLinearizable(misinterpret(history), kv),
     );
     expect(fuzzResult.difference).toBeDefined();
   });
@@ -262,7 +265,7 @@ describe('against brute force', () => {
     for (let run = 0; run < 300; run += 1) {
       const history = generate({ ...shape, kinds }, randomFrom(seed + run));
       const limit = { maxSteps: 200_000 };
-      expect(checkLinearizable(history, kv, limit).verdict, `seed ${seed + run}`).toBe('ok');
+      expect(searchLinearizable(history, kv, limit).verdict, `seed ${seed + run}`).toBe('ok');
     }
   });
 
@@ -270,11 +273,11 @@ describe('against brute force', () => {
     for (let run = 0; run < 200; run += 1) {
       const random = randomFrom(seed + run);
       const history = corrupt(generate(smallShape(random), random), random);
-      const asyncResult = await checkLinearizableAsync(history, kv);
-      expect(asyncResult).toEqual(checkLinearizable(history, kv));
+      const asyncResult = await searchLinearizableAsync(history, kv);
+      expect(asyncResult).toEqual(searchLinearizable(history, kv));
     }
     const signal = AbortSignal.abort(new Error('enough'));
-    await expect(checkLinearizableAsync([], kv, { signal })).rejects.toThrow('enough');
+    await expect(searchLinearizableAsync([], kv, { signal })).rejects.toThrow('enough');
   });
 });
 

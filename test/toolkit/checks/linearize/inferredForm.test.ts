@@ -29,7 +29,10 @@ async function check(steps: readonly Step[], options: Options = {}): Promise<str
   const file = fileOf('history.jsonl', steps.flatMap(eventsOf));
   const { verdict, gaps } = await linearizeFiles([file], options);
   const ids = gaps.filter(isOpen).map(({ id }) => id);
-  return [verdict, ...ids.filter((id) => id === 'ambiguous-form' || id === 'ignored-record')];
+  return [
+    verdict,
+    ...ids.filter((id) => ['ambiguous-form', 'undecided', 'ignored-field'].includes(id)),
+  ];
 }
 
 const write = (call: unknown, reply = call): Step => ['write', call, reply];
@@ -38,8 +41,11 @@ const read = (result: unknown): Step => ['read', null, result];
 describe('a write of nil', () => {
   it('does not store the previous value that it returns', async () => {
     const writes = [write(1, null), write(null, 1)];
-    expect(await check([...writes, read(null)])).toEqual(['ok', 'ambiguous-form']);
-    expect(await check([...writes, read(1)])).toEqual(['violation', 'ambiguous-form']);
+    expect(await check([...writes, read(null)])).toEqual(['unknown', 'ambiguous-form']);
+    expect(await check([...writes, read(1)])).toEqual(['unknown', 'undecided']);
+    const declared = { form: { arguments: 'calls' } } as const;
+    expect(await check([...writes, read(null)], declared)).toEqual(['ok']);
+    expect(await check([...writes, read(1)], declared)).toEqual(['violation']);
   });
 
   it('stores the value of its completion if a read returns that, and no call has it', async () => {
@@ -53,7 +59,7 @@ describe('a write of nil', () => {
 
   it('does not store a word, if the other calls write numbers', async () => {
     const writes = [write(1), write(null, 'deleted')];
-    expect(await check([...writes, read(null)])).toEqual(['ok', 'ambiguous-form']);
+    expect(await check([...writes, read(null)])).toEqual(['unknown', 'ambiguous-form']);
     expect(await check([...writes, read(1)])).toContain('violation');
     expect(await check([...writes, read('deleted')])).toContain('ok');
   });
@@ -67,12 +73,12 @@ describe('a write of nil', () => {
 it('keeps the argument of a call whose completion adds fields, but fills in no nil', async () => {
   const row = { name: 'tea', note: null };
   const steps = [write(row, { ...row, revision: 7 }), read(row)];
-  expect(await check(steps)).toEqual(['ok', 'ambiguous-form']);
+  expect(await check(steps)).toEqual(['unknown', 'ambiguous-form']);
 });
 
 it('reports a pass that needs a cas not to expect the nil of its call', async () => {
   const steps: Step[] = [write(1), ['cas', [null, 2], [1, 2]], read(2)];
-  expect(await check(steps)).toEqual(['ok', 'ambiguous-form']);
+  expect(await check(steps)).toEqual(['unknown', 'ambiguous-form']);
 });
 
 describe('independent keys', () => {
@@ -96,12 +102,12 @@ describe('a process with a name', () => {
       ['enqueue', 1, 1],
       ['drain', null, [], final],
     ];
-    expect(await check(steps, { model: 'queue' })).toEqual(['violation', 'ambiguous-form']);
+    expect(await check(steps, { model: 'queue' })).toEqual(['violation']);
   });
 
   it('is skipped only with a gap if it has results', async () => {
     const steps: Step[] = [write(1), read(1), write(2), ['final-read', null, 1, final]];
-    expect(await check(steps)).toEqual(['ok', 'ignored-record']);
+    expect(await check(steps)).toEqual(['unknown', 'ignored-field']);
   });
 });
 

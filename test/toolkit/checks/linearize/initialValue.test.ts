@@ -101,6 +101,17 @@ describe('a store whose keys start with their own values', () => {
     });
   }
 
+  /** The generator gives each call a process of its own, which the weaker levels cannot order. */
+  function withLastingProcesses(history: readonly Operation[]): Operation[] {
+    const freeFrom: number[] = [];
+    return history.map((operation) => {
+      const free = freeFrom.findIndex((time) => time < operation.invoke);
+      const process = free === -1 ? freeFrom.length : free;
+      freeFrom[process] = operation.return ?? Infinity;
+      return { ...operation, process };
+    });
+  }
+
   const asTransactions = (history: readonly Operation[]): Operation[] =>
     history.map(({ op, key, value, result, ...rest }) =>
       op === 'get'
@@ -127,7 +138,7 @@ describe('a store whose keys start with their own values', () => {
           unique: true,
           kinds,
         };
-        const generated = generate(shape, random);
+        const generated = withLastingProcesses(generate(shape, random));
         const history = run % 3 === 0 ? generated : corrupt(generated, random);
         const init = initByKey(
           Object.fromEntries(history.map(({ key }) => [String(key), start(key)])),

@@ -3,7 +3,7 @@
 // has not read.
 
 import { describe, expect, it } from 'vitest';
-import { checkTransactions } from '../../../../conformance/history.ts';
+import { searchTransactions } from '../../../../conformance/checks/linearize/transactions/transactions.ts';
 import type { IsolationLevel, Operation } from '../../../../conformance/history.ts';
 import { adyaAllows } from './adyaOracle.ts';
 import { randomFrom } from './generator.ts';
@@ -95,7 +95,7 @@ describe('isolation levels against brute force', () => {
       for (let run = 0; run < runs || (hasTooFewSamples() && run < 10 * runs); run += 1) {
         const history = randomHistory(randomFrom(seed + run));
         const expected = oracle(history) ? 'ok' : 'violation';
-        const { verdict } = checkTransactions(history, level);
+        const { verdict } = searchTransactions(history, level);
         counts[verdict] += 1;
         expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
       }
@@ -134,7 +134,7 @@ describe('long histories of a strictly serializable store', () => {
     (level) => {
       const history = serialHistory(randomFrom(7), 3000, 150);
 
-      expect(checkTransactions(history, level).verdict).toBe('ok');
+      expect(searchTransactions(history, level).verdict).toBe('ok');
     },
   );
 
@@ -144,7 +144,7 @@ describe('long histories of a strictly serializable store', () => {
     (level) => {
       const history = serialHistory(randomFrom(7), 1000, 150, true);
 
-      expect(checkTransactions(history, level).verdict).toBe('ok');
+      expect(searchTransactions(history, level).verdict).toBe('ok');
     },
   );
 
@@ -158,7 +158,7 @@ describe('long histories of a strictly serializable store', () => {
       const appended = parts.map((part, at) => txn(-1, [part], [20_000 + 2 * at, 20_001 + 2 * at]));
       const history = [...serialHistory(randomFrom(7), size, 20, true), ...appended];
 
-      const result = checkTransactions(history, 'serializable-and-per-item-linearizable');
+      const result = searchTransactions(history, 'serializable-and-per-item-linearizable');
 
       expect(result.verdict).toBe('violation');
       expect(result.operationsInvolved).toEqual(expect.arrayContaining(appended.slice(1)));
@@ -180,8 +180,8 @@ describe('long histories of a strictly serializable store', () => {
     const delayedWriter = { ...(history[writer] as Operation), invoke: 40_000, return: 40_001 };
     const moved = history.with(writer, delayedWriter);
 
-    expect(checkTransactions(moved, 'strict-serializable').verdict).toBe('violation');
-    expect(checkTransactions(moved, 'serializable').verdict).not.toBe('violation');
+    expect(searchTransactions(moved, 'strict-serializable').verdict).toBe('violation');
+    expect(searchTransactions(moved, 'serializable').verdict).not.toBe('violation');
   });
 });
 
@@ -222,20 +222,20 @@ describe('histories of realistic length with many blind writes', () => {
   it('serial execution in real-time order is strictly serializable', { tags: 'full' }, () => {
     const history = serialHistory(randomFrom(3), size, 100);
 
-    expect(checkTransactions(history, 'strict-serializable', longLimit).verdict).toBe('ok');
+    expect(searchTransactions(history, 'strict-serializable', longLimit).verdict).toBe('ok');
   });
 
   it('execution on snapshots satisfies snapshot isolation but not strict serializability', () => {
     const history = snapshotHistory(randomFrom(3), size, 100);
 
-    expect(checkTransactions(history, 'snapshot-isolation', longLimit).verdict).toBe('ok');
-    expect(checkTransactions(history, 'strict-serializable', longLimit).verdict).toBe('violation');
+    expect(searchTransactions(history, 'snapshot-isolation', longLimit).verdict).toBe('ok');
+    expect(searchTransactions(history, 'strict-serializable', longLimit).verdict).toBe('violation');
   });
 
   const longLimit = { limitMs: 600_000 };
 });
 
-describe('checkTransactions when the reads do not determine the version order', () => {
+describe('searchTransactions when the reads do not determine the version order', () => {
   it('finds that neither order of two blind writes is possible, and shows both cycles', () => {
     // Whichever write of x came first, one of the readers saw x and y in an impossible order.
     const history = [
@@ -276,7 +276,7 @@ describe('checkTransactions when the reads do not determine the version order', 
         [0, 1],
       ),
     ];
-    const result = checkTransactions(history, 'serializable');
+    const result = searchTransactions(history, 'serializable');
     expect(result.verdict).toBe('violation');
     expect(result.reason).toContain('with the writes in the opposite order');
     expect(serialOrderExists(history)).toBe(false);
@@ -318,7 +318,7 @@ describe('checkTransactions when the reads do not determine the version order', 
       ),
     ];
     expect(snapshotOrderExists(history)).toBe(serialOrderExists(history));
-    expect(checkTransactions(history, 'snapshot-isolation').verdict).toBe(
+    expect(searchTransactions(history, 'snapshot-isolation').verdict).toBe(
       snapshotOrderExists(history) ? 'ok' : 'violation',
     );
   });

@@ -31,7 +31,8 @@ it.each([
   ['many numbers', `[${'1,'.repeat(1_000_000)}1]`],
 ])('checks a record with %s that fits', (name, value) => {
   const line = `{"process":1,"op":"write","value":${value},"invoke":1,"return":2,"status":"ok"}\n`;
-  writeFileSync(join(folder, name), line);
+  const read = '{"process":1,"op":"read","result":null,"invoke":0,"return":0,"status":"ok"}\n';
+  writeFileSync(join(folder, name), read + line);
   const args = ['--max-old-space-size=64', cli, 'linearize', name];
 
   expect(spawnSync(process.execPath, args, { cwd: folder }).status).toBe(0);

@@ -2,7 +2,7 @@
 // histories, and tests some edge cases. A `Part` is one read or write, as [kind, key, value].
 
 import { describe, expect, it } from 'vitest';
-import { checkTransactions } from '../../../../conformance/history.ts';
+import { searchTransactions } from '../../../../conformance/checks/linearize/transactions/transactions.ts';
 import {
   consistencyNamed,
   consistencyNames,
@@ -112,7 +112,7 @@ describe('isolation levels against their definitions', () => {
         const history = randomHistory(randomFrom(seed + run));
         const expected = oracleAllows(history, level) ? 'ok' : 'violation';
         counts[expected] += 1;
-        const { verdict } = checkTransactions(history, level);
+        const { verdict } = searchTransactions(history, level);
         expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
       }
       expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 10);
@@ -131,7 +131,7 @@ describe('isolation levels against their definitions', () => {
   });
 });
 
-describe('checkTransactions', () => {
+describe('searchTransactions', () => {
   const txn = (process: number, invoke: number, value: Part[], result: unknown[]): Operation => {
     return { process, op: 'txn', value, result, invoke, return: invoke + 5, status: 'ok' };
   };
@@ -139,8 +139,8 @@ describe('checkTransactions', () => {
   it('lets a process miss its own write, except at strong session levels', () => {
     const history = [txn(1, 0, [['w', 'x', 1]], []), txn(1, 5, [['r', 'x', null]], [null])];
 
-    expect(checkTransactions(history, 'serializable').verdict).toBe('ok');
-    const result = checkTransactions(history, 'strong-session-snapshot-isolation');
+    expect(searchTransactions(history, 'serializable').verdict).toBe('ok');
+    const result = searchTransactions(history, 'strong-session-snapshot-isolation');
     expect(result.anomalies.map(({ anomaly }) => anomaly)).toEqual(['G-single-process']);
     expect(result.reason).toContain('was followed in its process by');
   });
@@ -151,7 +151,7 @@ describe('checkTransactions', () => {
     const timedOutDelete = { ...txn(2, 10, [['w', 'x', null]], []), status: 'info' as const };
     const read = (at: number, seen: unknown): Operation => txn(3, at, [['r', 'x', null]], [seen]);
     const verdict = (...reads: Operation[]): string =>
-      checkTransactions([put, timedOutDelete, ...reads]).verdict;
+      searchTransactions([put, timedOutDelete, ...reads]).verdict;
 
     expect(verdict(read(20, 1), read(30, null))).toBe('ok');
     expect(verdict(read(-10, null), read(30, 1))).toBe('ok');
@@ -180,8 +180,8 @@ describe('checkTransactions', () => {
       );
     const history = [deletes, readThenWrite(2, 'x', 'y'), readThenWrite(3, 'y', 'x')];
 
-    expect(checkTransactions(history, 'strong-snapshot-isolation').verdict).toBe('ok');
-    expect(checkTransactions(history, 'serializable-and-per-item-linearizable').verdict).toBe(
+    expect(searchTransactions(history, 'strong-snapshot-isolation').verdict).toBe('ok');
+    expect(searchTransactions(history, 'serializable-and-per-item-linearizable').verdict).toBe(
       'violation',
     );
   });
@@ -193,7 +193,7 @@ describe('checkTransactions', () => {
       txn(2, 20, [['r', 'x', null]], [null]),
     ];
 
-    expect(checkTransactions(history, 'strict-serializable').verdict).toBe('ok');
+    expect(searchTransactions(history, 'strict-serializable').verdict).toBe('ok');
   });
 
   it('accepts a value that is written again after its transaction failed', () => {
@@ -201,7 +201,7 @@ describe('checkTransactions', () => {
     const retry = txn(1, 10, [['w', 'x', 1]], []);
     const reader = txn(2, 20, [['r', 'x', null]], [1]);
 
-    expect(checkTransactions([failed, retry, reader], 'strict-serializable').verdict).toBe('ok');
-    expect(checkTransactions([failed, reader], 'read-committed').anomalies).toHaveLength(1);
+    expect(searchTransactions([failed, retry, reader], 'strict-serializable').verdict).toBe('ok');
+    expect(searchTransactions([failed, reader], 'read-committed').anomalies).toHaveLength(1);
   });
 });

@@ -2,7 +2,7 @@
 // Jepsen's list-append workload. Anomaly names such as G0 and G1a are Adya's.
 
 import { describe, expect, it } from 'vitest';
-import { checkTransactions } from '../../../../conformance/history.ts';
+import { searchTransactions } from '../../../../conformance/checks/linearize/transactions/transactions.ts';
 import type { IsolationLevel, Operation } from '../../../../conformance/history.ts';
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
@@ -91,7 +91,7 @@ describe('transactions that append to lists', () => {
         );
         const expected = oracle(history) ? 'ok' : 'violation';
         counts[expected] += 1;
-        const { verdict } = checkTransactions(history, level);
+        const { verdict } = searchTransactions(history, level);
         expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
       }
       expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 20);
@@ -142,15 +142,15 @@ describe('transactions that append to lists', () => {
     ['internal', [txn([appendToX(1), ...readOfX], [[]])]],
     ['G0', [txn([appendToX(1), appendToX(3)]), txn([appendToX(2)]), txn(readOfX, [[1, 2, 3]])]],
   ])('reports %s, which read committed forbids', (anomaly, history) => {
-    const { anomalies } = checkTransactions(history, 'read-committed');
+    const { anomalies } = searchTransactions(history, 'read-committed');
 
     expect(anomalies.map((each) => each.anomaly)).toContain(anomaly);
   });
 
   it('reads null as the empty list, and rejects null as an element', () => {
-    expect(checkTransactions([txn([appendToX(1)]), txn(readOfX, [null])]).verdict).toBe('ok');
-    expect(() => checkTransactions([txn([['append', 'x', null]])])).toThrow('appends null to "x"');
+    expect(searchTransactions([txn([appendToX(1)]), txn(readOfX, [null])]).verdict).toBe('ok');
+    expect(() => searchTransactions([txn([['append', 'x', null]])])).toThrow('appends null to "x"');
     const failed = { ...txn([['append', 'x', null]]), status: 'fail' } as const;
-    expect(checkTransactions([failed, txn([appendToX(1)])]).verdict).toBe('ok');
+    expect(searchTransactions([failed, txn([appendToX(1)])]).verdict).toBe('ok');
   });
 });

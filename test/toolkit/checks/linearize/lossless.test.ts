@@ -23,8 +23,8 @@ async function check(text: string, options: LinearizeOptions = {}): Promise<File
 async function read(...chunks: string[]) {
   const columns = await readHistory(Readable.from(chunks.map((each) => Buffer.from(each))));
   // To be short, some samples have completions without calls.
-  const gaps = readingGaps(columns).filter(({ id }) => id !== 'missing-outcomes');
-  return { operations: operationsOf(columns), gaps };
+  const gaps = readingGaps(columns).filter(({ text }) => !text.includes('has no call'));
+  return { operations: operationsOf(columns), gaps, doubts: columns.doubts?.length };
 }
 
 // Each group has values that a careless reader would merge.
@@ -45,7 +45,7 @@ const json = [
 ];
 const edn = [
   ...numbers,
-  ['7', '007', '7.0', '"7"'],
+  ['7', '7.0', '"7"'],
   [':a', '#tag :a', '"a"', 'a', '\\a'],
   ['{1 2}', '{"1" 3 1 2}'],
   ['[##Inf 1]', '[##NaN 1]'],
@@ -192,24 +192,37 @@ const table = (...rows: string[]): string =>
   ['client,op,key,value,result,start,end', ...rows].join('\n');
 
 it.each([
-  ['violation', false, ['1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4', '2,get,k,,3.2,5,6']],
-  ['ok', false, ['2,get,k,,3.20,5,6', '1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4']],
-  ['ok', false, ['1,put,1.1,a,,1,2', '1,put,1.10,b,,3,4', '2,get,1.1,,a,5,6']],
-  ['ok', false, ['1,put,1,1.0,,1,2', '2,get,1,,1.0,3,4']],
+  ['unknown', 'ok', 'violation', ['1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4', '2,get,k,,3.2,5,6']],
+  ['ok', 'ok', 'ok', ['2,get,k,,3.20,5,6', '1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4']],
+  ['unknown', 'violation', 'ok', ['1,put,1.1,a,,1,2', '1,put,1.10,b,,3,4', '2,get,1.1,,a,5,6']],
+  ['ok', 'ok', 'ok', ['1,put,1,1.0,,1,2', '2,get,1,,1.0,3,4']],
   [
+    'unknown',
+    'ok',
     'violation',
-    false,
     ['1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4', '2,get,k,,3.2,5,6', '2,put,j,[1],,7,8'],
   ],
-  ['ok', true, ['1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4', '2,cas,k,"[3.20,4]",true,5,6']],
-  ['ok', false, ['1.1,put,k,a,,1,4', '1.10,get,k,,a,2,5']],
-  ['ok', true, ['1,put,k,1,,1,2', '2,get,k,,1.0,3,4']],
-  ['ok', true, ['1,put,k,none,,1,2', '2,get,k,,,3,4']],
-  ['ok', true, ['1,add,k,1,,1,2', '1,add,k,1.0,,3,4', '2,read,k,,2,5,6']],
-])('a table is %s, with merged spellings %s: %j', async (expected, isMerged, rows) => {
-  const { verdict, gaps } = await check(table(...rows));
+  [
+    'unknown',
+    'ok',
+    'error',
+    ['1,put,k,3.2,,1,2', '1,put,k,3.20,,3,4', '2,cas,k,"[3.20,4]",true,5,6'],
+  ],
+  ['ok', 'error', 'ok', ['1.1,put,k,a,,1,4', '1.10,get,k,,a,2,5']],
+  ['unknown', 'ok', 'violation', ['1,put,k,1,,1,2', '2,get,k,,1.0,3,4']],
+  ['unknown', 'ok', 'violation', ['1,put,k,none,,1,2', '2,get,k,,,3,4']],
+  ['ok', 'ok', 'error', ['1,add,k,1,,1,2', '1,add,k,1.0,,3,4', '2,read,k,,2,5,6']],
+])('a table is %s, %s with equal spellings, and %s with distinct ones: %j', async (...row) => {
+  const [inferred, equal, distinct, rows] = row;
+  const verdictOf = (form: LinearizeOptions['form'] & {}): Promise<string> =>
+    check(table(...rows), { form }).then(
+      ({ verdict }) => verdict,
+      () => 'error',
+    );
 
-  expect([verdict, gaps.some(({ id }) => id === 'merged-spellings')]).toEqual([expected, isMerged]);
+  expect(await verdictOf({})).toBe(inferred);
+  expect(await verdictOf({ spellings: 'equal' })).toBe(equal);
+  expect(await verdictOf({ spellings: 'distinct' })).toBe(distinct);
 });
 
 it.each(['linearizable', 'sequential', 'causal'])(
@@ -265,7 +278,8 @@ it.each([
   ['{"Input":{"Op":"get"},"Output":{"Value":7,"Found":false},"Call":1,"Return":2}', 'Output.Value'],
   ['{:type :ok :f :write :value 007 :error {:a 1 "a" 2}}', 'earlier a'],
 ])('reads %s and reports %s', async (text, name) => {
-  expect((await read(text)).gaps).toMatchObject([{ id: 'ignored-field', name }]);
+  const id = name === 'earlier a' ? 'suspect-input' : 'ignored-field';
+  expect((await read(text)).gaps).toMatchObject([{ id, name }]);
 });
 
 it('names the file of each operation in a directory', async () => {

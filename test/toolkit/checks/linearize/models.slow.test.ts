@@ -3,7 +3,6 @@
 
 import { describe, expect, it } from 'vitest';
 import {
-  checkLinearizable,
   counter,
   modelNamed,
   numbers,
@@ -12,6 +11,7 @@ import {
   register,
   set,
 } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
 import { bankModel } from '../../../../conformance/checks/linearize/models/bankModel.ts';
 import { modelNames } from '../../../../conformance/checks/linearize/models/models.ts';
 import type { Model, Operation } from '../../../../conformance/history.ts';
@@ -37,7 +37,7 @@ function historyOfCalls(...all: Call[]): Operation[] {
 }
 
 const verdictOf = (history: Operation[], model: Model): string =>
-  checkLinearizable(history, model).verdict;
+  searchLinearizable(history, model).verdict;
 
 describe('models', () => {
   it('register: reads see the last write', () => {

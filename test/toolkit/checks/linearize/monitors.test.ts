@@ -1,7 +1,8 @@
 // Tests the checkers for queues and sets, which need no search over orders.
 
 import { describe, expect, it } from 'vitest';
-import { checkLinearizable, queue, set } from '../../../../conformance/history.ts';
+import { queue, set } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
 import type { Model, Operation } from '../../../../conformance/history.ts';
 import { isLong, seedOfTier } from '../../../tier.ts';
 import { corruptCollection, generateCollection, type Workload } from './collectionHistories.ts';
@@ -53,12 +54,12 @@ describe(`generated histories (seed ${seedOfTier})`, () => {
         );
         for (let count = random(4); count > 0; count -= 1)
           history = corruptCollection(history, random);
-        const found = checkLinearizable(history, model, { order: true, explainMs: 0 });
+        const found = searchLinearizable(history, model, { order: true, explainMs: 0 });
         const { verdict, order = [], operationsInvolved = [], anomaly } = found;
         const isSound =
-          verdict === checkLinearizable(history, model, bySearch).verdict &&
+          verdict === searchLinearizable(history, model, bySearch).verdict &&
           (verdict !== 'ok' || isLinearization(model, history, order)) &&
-          (!anomaly || checkLinearizable(operationsInvolved, model, bySearch).verdict === verdict);
+          (!anomaly || searchLinearizable(operationsInvolved, model, bySearch).verdict === verdict);
         if (!isSound) expect.fail(`${found.reason ?? verdict}\n${JSON.stringify(history)}`);
         if (verdict === 'violation') violations += 1;
         if (found.steps > 0 || (verdict === 'violation' && anomaly === undefined)) searches += 1;
@@ -98,8 +99,8 @@ describe(`generated histories (seed ${seedOfTier})`, () => {
           return [op, value, result, [invoke, random(6) === 0 ? null : invoke + random(5)]];
         });
         const history = operationsOf(rows);
-        const { verdict } = checkLinearizable(history, model, { explainMs: 0 });
-        if (verdict !== checkLinearizable(history, model, bySearch).verdict)
+        const { verdict } = searchLinearizable(history, model, { explainMs: 0 });
+        if (verdict !== searchLinearizable(history, model, bySearch).verdict)
           expect.fail(`${verdict}: ${JSON.stringify(rows)}`);
       }
     },
@@ -113,7 +114,7 @@ describe(`generated histories (seed ${seedOfTier})`, () => {
       const shape = { operations: 200, clients: 10, durationMax: 50, unknownPercent: 2 };
       const results = Array.from({ length: 40 }, () => {
         const history = generateCollection({ ...shape, workload: 'mixed' }, random);
-        return checkLinearizable(history, set, { maxSteps: 1 });
+        return searchLinearizable(history, set, { maxSteps: 1 });
       });
       expect(results.map(({ verdict }) => verdict)).not.toContain('violation');
       expect(results.filter(({ steps }) => steps > 0).length).toBeLessThanOrEqual(4);
@@ -126,7 +127,7 @@ describe(`generated histories (seed ${seedOfTier})`, () => {
       const operations = workload === 'growing' ? 1000 : 5000;
       const shape = { workload, operations, clients: 10, durationMax: 50, unknownPercent: 2 };
       const history = generateCollection(shape, randomFrom(1));
-      expect(checkLinearizable(history, modelOf(workload), { maxSteps: 1 })).toMatchObject({
+      expect(searchLinearizable(history, modelOf(workload), { maxSteps: 1 })).toMatchObject({
         verdict: 'ok',
         steps: 0,
       });
@@ -155,7 +156,7 @@ const add = (value: unknown): Row => ['add', value];
 const read = (...members: unknown[]): Row => ['read', null, members];
 const check = (rows: readonly Row[], overrides: Partial<Model> = {}) => {
   const model = modelOf(rows.some(([op]) => op.endsWith('queue')) ? 'queue' : 'mixed');
-  return checkLinearizable(operationsOf(rows), { ...model, ...overrides });
+  return searchLinearizable(operationsOf(rows), { ...model, ...overrides });
 };
 
 describe('a violation names its element', () => {
@@ -223,7 +224,7 @@ describe('repeated values', () => {
       { ...shape, workload: 'queue', repeatPercent: 10 },
       randomFrom(1),
     );
-    expect(checkLinearizable(history, queue, { maxSteps: 1 })).toMatchObject({
+    expect(searchLinearizable(history, queue, { maxSteps: 1 })).toMatchObject({
       verdict: 'ok',
       steps: 0,
     });
@@ -238,7 +239,7 @@ describe('repeated values', () => {
     const resultWith = (...rows: Row[]) => {
       const overlapping = Array.from({ length: 9 }, (_, at): Row => ['enqueue', at, null, [0, 1]]);
       const history = operationsOf([...overlapping, enqueue(1), ...rows]);
-      return checkLinearizable(history, queue, { maxSteps: 1 });
+      return searchLinearizable(history, queue, { maxSteps: 1 });
     };
     const copies = Array.from({ length: 40 }, () => enqueue('x'));
     const { reason, gaps } = resultWith(...copies, dequeue(null));

@@ -24,7 +24,9 @@ async function reportFor(
     path,
     lines.map((each) => `${typeof each === 'string' ? each : JSON.stringify(each)}\n`).join(''),
   );
-  return resultText(await linearizeFile(path, { name: 'h', ...options }));
+  const result = await linearizeFile(path, { name: 'h', ...options });
+  const blocking = result.gaps.filter(({ isFatal }) => isFatal).map(({ text }) => text);
+  return [resultText(result), ...blocking.filter((text) => text !== result.reason)].join('\n');
 }
 
 const put = { process: 1, op: 'put', key: 'k', value: 1, invoke: 1, return: 2, status: 'ok' };
@@ -71,7 +73,7 @@ it('checks Knossos transactions that repeat values, given an initial value', asy
 
 it.each([
   ['is allowed by read atomic', 'read-atomic', ': ok'],
-  ['is allowed by strong-session read atomic', 'strong-session-read-atomic', ': ok'],
+  ['says nothing about sessions', 'strong-session-read-atomic', 'no process has more than one'],
   ['violates causal consistency', 'causal', 'causality-violation'],
 ])('an effect seen without its cause %s', async (_title, consistency, expected) => {
   const steps = ['[:w :x 1]', '[:r :x 1] [:w :y 1]', '[:r :y 1] [:r :x nil]'];

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { checkLinearizable, checkTransactions, kv } from '../../../../conformance/history.ts';
+import { kv } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { searchTransactions } from '../../../../conformance/checks/linearize/transactions/transactions.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import { generate, randomFrom } from './generator.ts';
 import { seedOfTier } from '../../../tier.ts';
@@ -27,7 +29,7 @@ describe('the order that is reported for a valid history', () => {
     for (let run = 0; run < 2000; run += 1) {
       const kinds = ['get', 'put', 'cas', 'append', 'delete'];
       const history = generate({ ...shape, kinds }, randomFrom(seed + run));
-      const { verdict, order = [] } = checkLinearizable(history, kv, { order: true });
+      const { verdict, order = [] } = searchLinearizable(history, kv, { order: true });
       if (verdict !== 'ok') continue;
       validCount += 1;
       const states = new Map<unknown, unknown>();
@@ -56,10 +58,10 @@ describe('the order that is reported for a valid history', () => {
       [null],
     );
 
-    expect(checkTransactions([writer, reader], 'strict-serializable').order).toEqual([
+    expect(searchTransactions([writer, reader], 'strict-serializable').order).toEqual([
       reader,
       writer,
     ]);
-    expect(checkTransactions([writer, reader], 'snapshot-isolation').order).toHaveLength(2);
+    expect(searchTransactions([writer, reader], 'snapshot-isolation').order).toHaveLength(2);
   });
 });

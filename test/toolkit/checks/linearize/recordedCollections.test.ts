@@ -50,7 +50,7 @@ describe("Jepsen's workloads", () => {
       event(1, 'ok', 'drain', '[2]'),
     ];
     const found = await check([...enqueues, ...drains('[1 3]')]);
-    expect([found.verdict, found.gaps.map(({ id }) => id)]).toEqual(['ok', ['ignored-field']]);
+    expect([found.verdict, found.gaps.map(({ id }) => id)]).toEqual(['ok', ['coarse-times']]);
     expect(await check([...enqueues, ...drains('[1]')])).toMatchObject({ element: 3 });
   });
 

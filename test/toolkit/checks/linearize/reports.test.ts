@@ -36,7 +36,7 @@ describe('checkStaleness', () => {
 
     const report = checkStaleness([...writes, read]);
 
-    expect(report).toMatchObject({ verdict: 'ok', reads: 1, staleReads: 1 });
+    expect(report).toMatchObject({ verdict: 'unknown', reads: 1, staleReads: 1 });
     expect(report.worst).toEqual({ staleness: 45, read });
     expect(checkStaleness([...writes, read], { staleness: 45 }).verdict).toBe('ok');
     expect(checkStaleness([...writes, read], { staleness: 44 }).reason).toContain('stale by 45');
@@ -51,7 +51,7 @@ describe('checkStaleness', () => {
     const read = completedOperation(1, ['get', null, 'a'], [35, 38], eventual);
     const history = [...writes, read];
 
-    expect(checkStaleness(history).verdict).toBe('ok');
+    expect(checkStaleness(history, { staleness: 20 }).verdict).toBe('ok');
     expect(checkStaleness(history).broken.map((violation) => violation.guarantee)).toEqual([
       'read-your-writes',
     ]);

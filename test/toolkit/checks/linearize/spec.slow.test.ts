@@ -14,13 +14,9 @@ import { linearize } from '../../../../conformance/ui/commands/runLinearize.ts';
 import { parseRule, ruleText } from '../../../../conformance/checks/linearize/spec/rules.ts';
 import { specModel } from '../../../../conformance/checks/linearize/spec/specModel.ts';
 import type { SpecFlags } from '../../../../conformance/checks/linearize/specFlags.ts';
-import {
-  checkLinearizable,
-  checkSequential,
-  kv,
-  type Model,
-  type Operation,
-} from '../../../../conformance/history.ts';
+import { kv, type Model, type Operation } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { searchSequential } from '../../../../conformance/checks/linearize/weaker/sequential.ts';
 import { toColumnsYielding } from '../../../../conformance/checks/linearize/columns.ts';
 import { runSync } from '../../../../conformance/checks/linearize/coroutine.ts';
 import { resultText } from './resultText.ts';
@@ -59,7 +55,7 @@ async function reportFor(
 }
 
 type Level = 'linearizable' | 'sequential';
-const checks = { linearizable: checkLinearizable, sequential: checkSequential };
+const checks = { linearizable: searchLinearizable, sequential: searchSequential };
 const verdictOf = (level: Level, history: Operation[], model: Model): string =>
   checks[level](history, model, { explainMs: 0 }).verdict;
 
@@ -427,5 +423,5 @@ it('shows the state at which a sequential order gets stuck', () => {
   };
   const take = { op: 'take', key: null, value: null, result: null, status: 'ok' } as const;
   const history = [1, 2].map((process) => ({ ...take, process, invoke: 1, return: 2 }));
-  expect(checkSequential(history, model).reason).toContain('while the state is "taken"');
+  expect(searchSequential(history, model).reason).toContain('while the state is "taken"');
 });

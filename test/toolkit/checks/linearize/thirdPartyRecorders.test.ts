@@ -40,7 +40,7 @@ describe('histories from third-party recorders', () => {
     [
       'numbers that are read back as strings',
       [...eventPair('write', 83), ...eventPair('write', 84), ...eventPair('read', '84')],
-      'ok',
+      'unknown',
     ],
     [
       'a stale number that is read back as a string',
@@ -204,7 +204,7 @@ describe('histories from third-party recorders', () => {
         { ...client1, ...put, call: 2, value: 'a', result: null },
         { ...client2, ...get, result: 'a' },
       ],
-      'ok',
+      'unknown',
     ],
     [
       'an empty queue returns "<empty>"',
@@ -213,7 +213,7 @@ describe('histories from third-party recorders', () => {
         { ...client1, op: 'enq', call: 2, return: 3, value: 'a', output: '' },
         { ...client2, op: 'deq', call: 4, return: 5, output: 'a' },
       ],
-      'ok',
+      'unknown',
     ],
     [
       'a read returns "(nil)" after a write',

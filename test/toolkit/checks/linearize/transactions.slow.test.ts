@@ -3,7 +3,7 @@
 // G2-item write skew.
 
 import { describe, expect, it } from 'vitest';
-import { checkTransactions } from '../../../../conformance/history.ts';
+import { searchTransactions } from '../../../../conformance/checks/linearize/transactions/transactions.ts';
 import type { IsolationLevel, Operation, Status } from '../../../../conformance/history.ts';
 import { randomFrom } from './generator.ts';
 import type { Random } from './generator.ts';
@@ -26,9 +26,9 @@ function txn(parts: Part[], span: [number, number] = [0, 100], status: Status = 
 }
 
 const anomalies = (level: IsolationLevel, ...history: Operation[]): string[] =>
-  checkTransactions(history, level).anomalies.map(({ anomaly }) => anomaly);
+  searchTransactions(history, level).anomalies.map(({ anomaly }) => anomaly);
 
-describe('checkTransactions', () => {
+describe('searchTransactions', () => {
   it('reports aborted reads, intermediate reads and reads of values that were never written', () => {
     const failed = txn([['w', 'x', 1]], [0, 9], 'fail');
     const writesTwice = txn([
@@ -113,7 +113,7 @@ describe('checkTransactions', () => {
       ['r', 'x', 1],
       ['r', 'y', null],
     ]);
-    const { reason, operationsInvolved } = checkTransactions([writesXAndY, skewedReader]);
+    const { reason, operationsInvolved } = searchTransactions([writesXAndY, skewedReader]);
     expect(reason).toMatch(
       /^G-single: .*read a version of "y" that was overwritten by.*wrote a version of "x" that was read/,
     );
@@ -122,7 +122,7 @@ describe('checkTransactions', () => {
 
   it('rejects a value that is written twice to a key', () => {
     const write = txn([['w', 'x', 1]]);
-    expect(() => checkTransactions([write, write])).toThrow('values must be unique');
+    expect(() => searchTransactions([write, write])).toThrow('values must be unique');
   });
 });
 
@@ -188,7 +188,7 @@ describe('against brute force', () => {
       const random = randomFrom(seed + run);
       const history = randomHistory(random, random(2) === 0);
       const isValid = isSerializable(history, strict);
-      const { verdict } = checkTransactions(history, level);
+      const { verdict } = searchTransactions(history, level);
       counts[verdict] += 1;
       if (!isValid) violations += 1;
       const wrongVerdict = isValid ? 'violation' : 'ok';

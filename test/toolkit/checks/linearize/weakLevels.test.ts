@@ -4,14 +4,12 @@
  * unit.
  */
 import { describe, expect, it } from 'vitest';
-import {
-  checkLinearizable,
-  checkSequential,
-  checkSessions,
-  checkStaleness,
-  checkTransactions,
-  kv,
-} from '../../../../conformance/history.ts';
+import { kv } from '../../../../conformance/history.ts';
+import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { searchSequential } from '../../../../conformance/checks/linearize/weaker/sequential.ts';
+import { searchSessions } from '../../../../conformance/checks/linearize/weaker/sessions.ts';
+import { searchStaleness } from '../../../../conformance/checks/linearize/weaker/staleness.ts';
+import { searchTransactions } from '../../../../conformance/checks/linearize/transactions/transactions.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import {
   isolationLevels,
@@ -68,14 +66,14 @@ describe('a list read after the transaction’s own append', () => {
     'is a violation at %s if two transactions each see only their own element',
     (level) => {
       const history = [appendAndRead(1, { x: [1] }), appendAndRead(2, { x: [2] })];
-      expect(checkTransactions(history, level).anomalies[0]?.anomaly).toBe('incompatible-order');
+      expect(searchTransactions(history, level).anomalies[0]?.anomaly).toBe('incompatible-order');
     },
   );
 
   it('orders that append before the appends that the list does not contain', () => {
     const reader = appendAndRead(1, { x: [1], y: [2, 1] });
     const writer = { ...appendAndRead(2, {}), value: ['x', 'y'].map((key) => ['append', key, 2]) };
-    expect(checkTransactions([reader, writer], 'read-committed').anomalies[0]?.anomaly).toBe('G0');
+    expect(searchTransactions([reader, writer], 'read-committed').anomalies[0]?.anomaly).toBe('G0');
   });
 });
 
@@ -99,8 +97,8 @@ it.each(['read-atomic', 'causal'] as const)(
     const history = Array.from({ length: 301 }, (_, at) =>
       transaction(at, at % 2 === 1 ? at - 1 : null),
     );
-    expect(checkTransactions(history, level).verdict).toBe('ok');
-    const { anomalies } = checkTransactions([...history, transaction(301, 298)], level);
+    expect(searchTransactions(history, level).verdict).toBe('ok');
+    const { anomalies } = searchTransactions([...history, transaction(301, 298)], level);
     expect(anomalies[0]?.anomaly).toBe('fractured-read');
   },
 );
@@ -109,32 +107,32 @@ it('does not linearize a write of unknown outcome before its call', () => {
   const verdict = (invoke: number): string => {
     const timedOutPut: Operation = { ...put(2, 2, invoke), return: null, status: 'info' };
     const history = [put(1, 1, 0), timedOutPut, { ...get(3, 2, 0), return: 3 }, get(3, 1, 4)];
-    return checkLinearizable(history, kv).verdict;
+    return searchLinearizable(history, kv).verdict;
   };
   expect([1, 2, 3].map(verdict)).toEqual(['ok', 'violation', 'violation']);
 });
 
 describe('sequential consistency', () => {
   it('keeps program order when a call has the same timestamp as the previous return', () => {
-    expect(checkSequential([put(1, 1, 0), get(1, null, 1)], kv).verdict).toBe('violation');
-    expect(checkSequential([put(1, 1, 0), get(2, null, 1)], kv).verdict).toBe('ok');
+    expect(searchSequential([put(1, 1, 0), get(1, null, 1)], kv).verdict).toBe('violation');
+    expect(searchSequential([put(1, 1, 0), get(2, null, 1)], kv).verdict).toBe('ok');
   });
 
   it('keeps program order for a write of unknown outcome', () => {
     const timedOutPut: Operation = { ...put(1, 2, 1), return: null, status: 'info' };
     const reads = [get(2, 2, 0), get(2, 1, 1)];
     const history = [put(1, 1, 0), timedOutPut, ...reads, put(1, 3, 1)];
-    expect(checkSequential(history, kv).verdict).toBe('violation');
+    expect(searchSequential(history, kv).verdict).toBe('violation');
   });
 
   it('requires that an eventual read returns a written value', () => {
     const read = { ...get(1, 7, 0), eventual: true };
-    expect(checkSequential([read, put(2, 1, 5)], kv).verdict).toBe('violation');
-    expect(checkSequential([read, put(2, 7, 5)], kv).verdict).toBe('ok');
+    expect(searchSequential([read, put(2, 1, 5)], kv).verdict).toBe('violation');
+    expect(searchSequential([read, put(2, 7, 5)], kv).verdict).toBe('ok');
   });
 
   it('accepts a long history recorded with a coarse clock', () => {
-    expect(checkSequential(closedLoopHistory(50), kv, { maxSteps: 200_000 }).verdict).toBe('ok');
+    expect(searchSequential(closedLoopHistory(50), kv, { maxSteps: 200_000 }).verdict).toBe('ok');
   });
 
   it(
@@ -142,7 +140,7 @@ describe('sequential consistency', () => {
     { tags: 'slow' },
     () => {
       const history = closedLoopHistory(200).sort((a, b) => Number(a.process) - Number(b.process));
-      expect(checkSequential(history, kv, { maxSteps: 200_000 }).verdict).toBe('ok');
+      expect(searchSequential(history, kv, { maxSteps: 200_000 }).verdict).toBe('ok');
     },
   );
 });
@@ -152,17 +150,17 @@ describe('session guarantees with repeated values', () => {
   const backwardReads = [put(1, 1, 0), put(1, 2, 2), put(1, 2, 4), get(2, 2, 6), get(2, 1, 8)];
 
   it('are violated if they fail for every choice of the writes that the reads saw', () => {
-    expect(checkSessions(backwardReads, sessions).anomaly).toBe('monotonic-reads');
-    expect(checkStaleness(backwardReads, { sessions }).verdict).toBe('violation');
+    expect(searchSessions(backwardReads, sessions).anomaly).toBe('monotonic-reads');
+    expect(searchStaleness(backwardReads, { sessions }).verdict).toBe('violation');
   });
 
   it('are inconclusive when the search runs out of time', () => {
-    const result = checkSessions(backwardReads, sessions, null, { limitMs: 0 });
+    const result = searchSessions(backwardReads, sessions, null, { limitMs: 0 });
     // `spent` names the limit that was reached.
     expect(result).toMatchObject({ verdict: 'unknown', spent: 'time' });
   });
 
   it('hold in a long history of a correct store', { tags: 'slow' }, () => {
-    expect(checkSessions(closedLoopHistory(2), sessionGuarantees).verdict).toBe('ok');
+    expect(searchSessions(closedLoopHistory(2), sessionGuarantees).verdict).toBe('ok');
   });
 });

@@ -1,19 +1,16 @@
-// A history of writes passes with a gap, unless a result may have been lost.
+// Every order of writes is legal, so a history without a read is inconclusive.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { CombinedEvidence } from '../../../../conformance/checks/linearize/evidence.ts';
 import {
-  checkLinearizable,
-  kv,
   linearizeFiles,
   type LinearizeOptions,
   type Model,
   type Operation,
 } from '../../../../conformance/history.ts';
-import { calls, gapsOf, nothingCompared, timedOut, type Call } from './calls.ts';
+import { calls, gapsOf, nothingCompared, timedOut } from './calls.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-writes-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -39,12 +36,11 @@ describe('a history of writes only', () => {
     ['queue', calls(['enqueue', 1]), {}],
     ['transactions', calls(['txn', [['w', 'k', 1]], []]), {}],
     ['a custom model', puts, custom((_, { value }) => value)],
-  ])('passes with a gap, unless the policy is strict: %s', async (_, history, options) => {
+  ])('is inconclusive: %s', async (_, history, options) => {
     const { verdict, gaps, claims } = await checkFile(history, options);
-    expect([verdict, gaps[0]?.id, claims[0]?.evidence]).toEqual(['ok', 'write-only-history', 0]);
-    expect((await checkFile(history, { ...options, gaps: { strict: true } })).verdict).toBe(
-      'unknown',
-    );
+    expect(verdict).toBe('unknown');
+    expect(gaps[0]?.id).toBe('nothing-checked');
+    expect(claims[0]?.evidence).toBe(0);
   });
 
   it.each<[string, Operation[], LinearizeOptions]>([
@@ -61,16 +57,5 @@ describe('a history of writes only', () => {
   ])('is inconclusive if %s', async (_, history, options) => {
     const result = await checkFile(history, options);
     expect([result.verdict, gapsOf(result)[0]]).toEqual(['unknown', nothingCompared]);
-  });
-
-  it.each<[string, Call, string | undefined]>([
-    ['a pending write', ['put', 1, null, timedOut], 'write-only-history'],
-    ['a pending read', ['get', null, null, timedOut], undefined],
-    ['a result that is not compared', ['put', 1, 7], undefined],
-    ['a read', ['get'], undefined],
-  ])('is judged together with another run that has %s', (_, call, id) => {
-    const evidence = new CombinedEvidence();
-    for (const history of [puts, calls(call)]) evidence.add(checkLinearizable(history, kv));
-    expect(evidence.writeOnlyGap()?.id).toBe(id);
   });
 });

@@ -115,8 +115,9 @@ describe.skipIf(!hasJava)('a harness', () => {
     expect(readPage()).toMatch(/A linearizable client history[^]*from whole, run 1 /);
 
     const ignored = await verify(runReading('false', 'delete'), args);
+    expect(ignored.report.harnesses).toMatchObject([{ verdict: 'ok' }]);
     expect(ignored.report.gaps).toContainEqual(
-      expect.objectContaining({ id: 'ignored-result', subject: 'whole', name: 'delete' }),
+      expect.objectContaining({ id: 'unread-reply', subject: 'whole', name: 'delete' }),
     );
 
     const stale = await verify(runReading('null'), args);

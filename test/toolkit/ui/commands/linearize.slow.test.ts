@@ -9,11 +9,11 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { linearize } from '../../../../conformance/ui/commands/runLinearize.ts';
 import type { LinearizeRequest } from '../../../../conformance/ui/commands/runLinearize.ts';
 import { checkLinearizable, kv } from '../../../../conformance/history.ts';
-import { checkLinearizableAsync } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { searchLinearizableAsync } from '../../../../conformance/checks/linearize/linearizability.ts';
 import type { Model, Operation, Switches } from '../../../../conformance/history.ts';
 import { readHistoryFile } from '../../../../conformance/checks/linearize/file/historyFile.ts';
 import { linearizeFiles } from '../../../../conformance/ui/library/linearizeFiles.ts';
-import { checkLinearizableYielding } from '../../../../conformance/checks/linearize/linearizability.ts';
+import { searchLinearizableYielding } from '../../../../conformance/checks/linearize/linearizability.ts';
 import { allOn } from '../../../../conformance/checks/linearize/search/switches.ts';
 import { linearizeReportSchema } from '../../../../conformance/results/schemas/linearizeReport.ts';
 
@@ -143,7 +143,7 @@ describe('the asynchronous checker', () => {
 
   it('splits the work on a large key into bounded steps', { tags: 'full' }, () => {
     let steps = 0;
-    const work = checkLinearizableYielding(longHistory, kv, {});
+    const work = searchLinearizableYielding(longHistory, kv, {});
     for (let step = work.next(); step.done !== true; step = work.next()) steps += 1;
     expect(steps).toBeGreaterThan(count / 8192);
   });
@@ -151,7 +151,7 @@ describe('the asynchronous checker', () => {
   it('yields to the event loop, and can be aborted', async () => {
     const controller = new AbortController();
     setImmediate(() => controller.abort(new Error('enough')));
-    const check = checkLinearizableAsync(longHistory, kv, { signal: controller.signal });
+    const check = searchLinearizableAsync(longHistory, kv, { signal: controller.signal });
     await expect(check).rejects.toThrow('enough');
   });
 });

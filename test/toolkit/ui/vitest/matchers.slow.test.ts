@@ -274,10 +274,16 @@ describe('toBeLinearizable', () => {
     );
   });
 
-  it('accepts writes alone, but not with a read that was never answered', () => {
-    expect([put]).toBeLinearizable();
+  it('refuses writes alone, also with a read that was never answered', () => {
+    expect(() => expect([put]).toBeLinearizable()).toThrow('[nothing-checked]');
     const unanswered = { ...freshRead, result: null, return: null, status: 'info' };
     expect(() => expect([put, unanswered]).toBeLinearizable()).toThrow('[nothing-checked]');
+  });
+
+  it.concurrent('refuses a pass that needs a conversion, unless it is declared', ({ expect }) => {
+    const history = [put, { ...freshRead, result: '1' }];
+    expect(() => expect(history).toBeLinearizable()).toThrow('[ambiguous-form]');
+    expect(history).toBeLinearizable('kv', { form: { types: 'converted' } });
   });
 
   it('never accepts an empty history, and refuses an unknown model', () => {

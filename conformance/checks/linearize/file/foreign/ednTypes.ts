@@ -55,6 +55,7 @@ function typeOf(word: string): string {
 export class TypedWords {
   readonly #written = { values: new Set<string>(), heads: new Set<string>() };
   readonly #returned = { values: new Set<string>(), heads: new Set<string>() };
+  readonly #keys = new Set<string>();
   #hasArithmetic = false;
 
   note(record: Readonly<Record<string, unknown>>, words: readonly Word[]): void {
@@ -69,6 +70,7 @@ export class TypedWords {
     const hasResult = !isCall && !hasFailed && (isRead || op === 'txn');
     const isCount = op === 'size' || op === 'empty';
     for (const { text, role } of words) {
+      if (role === 'key' || role === 'head') this.#keys.add(text);
       if (role === 'key' || isCount) continue;
       const part = role === 'head' ? 'heads' : 'values';
       const isWritten = role === 'written' || (role !== 'result' && !isRead);
@@ -96,6 +98,16 @@ export class TypedWords {
       }
     }
     return undefined;
+  }
+
+  /** Finds spellings of several types that were all written, or were all keys. */
+  findMixed(groups: readonly string[][]): string[] | undefined {
+    const sumTypes = this.#typesOfSums();
+    const written = (text: string): boolean =>
+      this.#written.values.has(text) && !sumTypes.has(typeOf(text));
+    return groups
+      .flatMap((texts) => [texts.filter(written), texts.filter((text) => this.#keys.has(text))])
+      .find((texts) => new Set(texts.map(typeOf)).size > 1);
   }
 
   /** The sum of 0.5 and 0.5 is 1.0, even if another client adds 1. */

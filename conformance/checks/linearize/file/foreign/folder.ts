@@ -6,18 +6,19 @@
 import { createReadStream, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Columns } from '../../columns.ts';
-import { readHistoryFile, readInto, readWhole } from '../historyFile.ts';
+import { readInto, readWhole } from '../historyFile.ts';
 import type { ReadOptions } from '../lineReader.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 
 export async function readFolder(
   path: string,
   options: ReadOptions & { readonly name: string },
+  readFile: (path: string, options: ReadOptions & { readonly name: string }) => Promise<Columns>,
 ): Promise<Columns> {
   const { name } = options;
   const historyFile = ['history.edn', 'history.txt'].find((file) => existsSync(join(path, file)));
   if (historyFile !== undefined) {
-    return readHistoryFile(join(path, historyFile), { ...options, name: `${name}/${historyFile}` });
+    return readFile(join(path, historyFile), { ...options, name: `${name}/${historyFile}` });
   }
   const clients = readdirSync(path)
     .filter((each) => /^client-\d+$/.test(each))

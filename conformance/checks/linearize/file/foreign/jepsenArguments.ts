@@ -66,7 +66,7 @@ export function withUnknownValuesAssigned(columns: Columns): Columns {
   const text =
     'a write has no value and no outcome, so it may explain one value that nothing else wrote';
   const next = 'Record the value in the call, or in a completion of the type info.';
-  const excuse = gap('ambiguous-form', text, {
+  const excuse = gap('decisive-assumption', text, {
     name: 'unknown values',
     count: unknown.length,
     next,

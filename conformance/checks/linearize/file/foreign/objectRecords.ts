@@ -37,6 +37,7 @@ export async function* readObjectRecords(
   const truncatedLine = splitter.end();
   if (truncatedLine !== undefined) reader.log.facts.torn = truncatedLine;
   else if (splitter.unclosedLine !== undefined) reader.log.facts.unclosedAt = splitter.unclosedLine;
+  if (recover && splitter.unclosedLine !== undefined) reader.log.facts.isRecovered = true;
   if (truncatedLine === undefined || recover) return selector.checkSelection(name, history);
   const problem = 'the record that starts here is truncated; use --recover to skip it';
   throw new HistoryFileError(name, truncatedLine, problem);

@@ -7,6 +7,7 @@
  * with several spellings show 3.20 as 3.2.
  */
 import { noteRetained } from '../../../../base/limits/heapLimit.ts';
+import { showValue } from '../../../../base/text/showValue.ts';
 import { contradiction, type HistoryForm } from '../form.ts';
 import type { LineReader } from '../lineReader.ts';
 
@@ -110,9 +111,9 @@ function withKey(keys: Keys | undefined, key: string): Keys {
   return typeof keys === 'string' ? new Set([keys, key]) : keys.add(key);
 }
 
-/** Groups that count as one value are a gap, unless the user has declared that they do. */
-export function reportMerged(merged: readonly string[][], { form, log }: LineReader): void {
-  if (merged.length === 0 || form.spellings !== undefined) return;
-  for (const texts of merged) log.mergedSpellings.push(texts);
-  log.infer('spellings', 'equal');
+/** Groups that count as one value may be several, unless the user has declared which. */
+export function reportMerged([texts]: readonly string[][], { log }: LineReader): void {
+  if (texts === undefined) return;
+  const evidence = `the spellings ${showValue(texts)} may be different values`;
+  log.infer('spellings', 'equal', { other: 'distinct', evidence, isBinding: true });
 }

@@ -1,0 +1,117 @@
+/**
+ * The readings of what a write returned, if the model does not compare that. A reply is usually a
+ * receipt. But `false` may say that the write was refused, and a written value may be the one that
+ * the write replaced.
+ */
+import type { Gap } from '../../../base/verdict/findings.ts';
+import { FAIL, OK, type Columns } from '../columns.ts';
+import { readOperations, type HistoryFindings } from '../evidence.ts';
+import type { HistoryForm } from '../file/form.ts';
+import { isHttpError, mayBeRefusal, plainWrites } from '../models/refusals.ts';
+import type { Check } from './reading.ts';
+
+export const isOfRefusal = ({ id, name }: Gap): boolean =>
+  id === 'ignored-result' && name === 'replies';
+
+/** Drops the gap that a second reading replaces, and accepts those that the user has declared. */
+export function withRepliesSettled<Result extends HistoryFindings>(
+  result: Result,
+  { replies }: HistoryForm,
+): Result {
+  const isOfReply = ({ id, name }: Gap): boolean =>
+    id === 'unread-reply' || (id === 'ignored-result' && name !== undefined);
+  const settle = (found: Gap): Gap =>
+    replies === 'ignored' && isOfReply(found) && !readOperations.has(found.name ?? '')
+      ? { ...found, accepted: 'declared by --form replies=ignored' }
+      : found;
+  const gaps = result.gaps.filter((each) => !isOfRefusal(each));
+  return { ...result, gaps: gaps.map(settle) };
+}
+
+/** The writes whose replies the check did not compare. */
+export function unreadWrites({ gaps }: HistoryFindings): string[] {
+  return gaps.flatMap(({ id, name = '' }) =>
+    id === 'unread-reply' && plainWrites.has(name) ? [name] : [],
+  );
+}
+
+function completedRows({ count, names, op, status }: Columns, wanted: string): number[] {
+  const id = names.indexOf(wanted);
+  const rows: number[] = [];
+  for (let row = 0; row < count && id !== -1; row += 1)
+    if (op[row] === id && status[row] === OK) rows.push(row);
+  return rows;
+}
+
+/** Reads each write whose reply may be a refusal as one that failed. */
+export function withRefusedWrites(
+  columns: Columns,
+  operations: Iterable<string>,
+): Columns | undefined {
+  const refused = [...operations].flatMap((name) => refusedRows(columns, name));
+  if (refused.length === 0) return undefined;
+  const status = columns.status.slice();
+  const result = columns.result.slice();
+  for (const row of refused) {
+    status[row] = FAIL;
+    result[row] = 0;
+  }
+  return { ...columns, status, result };
+}
+
+function refusedRows(columns: Columns, name: string): number[] {
+  const { table, result, value } = columns;
+  const rows = completedRows(columns, name).filter((row) => result[row] !== 0);
+  if (rows.length === 0) return [];
+  const replies = [...new Set(rows.map((row) => table.value(result[row]!)))];
+  const numbers = replies.map(Number).filter(Number.isInteger);
+  // Among other numbers, 0 and 409 are versions. A 0 that every write returns is a success.
+  const areFlags = numbers.includes(1) && numbers.every((each) => each <= 1);
+  const areHttpCodes = numbers.every((each) => (each >= 200 && each <= 204) || isHttpError(each));
+  const written = new Set(value);
+  const isRefusal = (row: number): boolean => {
+    const reply = table.value(result[row]!);
+    if (!mayBeRefusal(reply)) return false;
+    if (reply === false) return result[row] !== value[row];
+    if (reply === 0 || reply === '0') return areFlags && result[row] !== value[row];
+    return !written.has(result[row]!) && (areHttpCodes || !isHttpError(Number(reply)));
+  };
+  return rows.filter(isRefusal);
+}
+
+/** Reads `put(k, 2)` that returned 1 as `cas(k, 1, 2)`, as for a map that returns the old value. */
+export function withPreviousValues({ columns, model }: Check): Columns | undefined {
+  if (model.shortcuts.registers === undefined) return undefined;
+  const rows = [...completedRows(columns, 'put'), ...completedRows(columns, 'write')];
+  const names = columns.names.includes('cas') ? columns.names : [...columns.names, 'cas'];
+  const swaps = {
+    op: columns.op.slice(),
+    value: columns.value.slice(),
+    to: columns.to.slice(),
+    result: columns.result.slice(),
+  };
+  for (const row of rows) {
+    // A store whose keys start with a value may still return null for the first write.
+    if (columns.result[row] === 0 && model.init !== null) continue;
+    swaps.op[row] = names.indexOf('cas');
+    swaps.value[row] = columns.result[row]!;
+    swaps.to[row] = columns.value[row]!;
+    swaps.result[row] = columns.table.intern(true);
+  }
+  return { ...columns, ...swaps, names };
+}
+
+/**
+ * Whether every reply of a write is null or a value of its key. Versions that coincide with values
+ * differ in that the first write of a key has one too.
+ */
+export function repliesSeemPrevious(columns: Columns): boolean {
+  const { key, value, to, result } = columns;
+  const rows = [...completedRows(columns, 'put'), ...completedRows(columns, 'write')];
+  const replying = rows.filter((row) => result[row] !== 0);
+  if (replying.length === rows.length || replying.every((row) => result[row] === value[row]))
+    return false;
+  const written = new Set<string>();
+  key.forEach((id, row) => written.add(`${id} ${value[row]}`).add(`${id} ${to[row]}`));
+  return replying.every((row) => written.has(`${key[row]} ${result[row]}`));
+}

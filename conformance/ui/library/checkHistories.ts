@@ -1,0 +1,140 @@
+/**
+ * The library's function for each consistency model. Each gives the verdict of `bisim linearize`: it
+ * reviews the search's answer, and concludes from the findings.
+ */
+import { operationsOf, toColumns } from '../../checks/linearize/columns.ts';
+import type {
+  CausalLevel,
+  Consistency,
+  IsolationLevel,
+  SessionGuarantee,
+} from '../../checks/linearize/consistency.ts';
+import {
+  concluded,
+  readingGaps,
+  withGaps,
+  type HistoryFindings,
+} from '../../checks/linearize/evidence.ts';
+import type { CheckedHistory, CheckOptions } from '../../checks/linearize/linearizability.ts';
+import type { Model } from '../../checks/linearize/model.ts';
+import { compileModel } from '../../checks/linearize/models/compileModel.ts';
+import { kvModel } from '../../checks/linearize/models/kv.ts';
+import { transactionModel } from '../../checks/linearize/models/transactionModel.ts';
+import type { Searched, SearchRequest } from '../../checks/linearize/readings/reading.ts';
+import {
+  modelFindings,
+  reviewed,
+  type GapOptions,
+  type History,
+  type ReviewOptions,
+} from '../../checks/linearize/readings/reviewInMemory.ts';
+import {
+  searchTransactions,
+  type TransactionOptions,
+  type TransactionResult,
+} from '../../checks/linearize/transactions/transactions.ts';
+import { searchCausal, type CausalOptions } from '../../checks/linearize/weaker/causal.ts';
+import { searchSessions } from '../../checks/linearize/weaker/sessions.ts';
+import {
+  searchStaleness,
+  type StalenessBounds,
+  type StalenessReport,
+} from '../../checks/linearize/weaker/staleness.ts';
+import type { Operation } from '../../project/binding/operation.ts';
+
+/**
+ * Checks synchronously whether `history` is linearizable under `model`. The verdict is `unknown` if
+ * a limit is reached, if no result was compared, or if a gap blocks the pass.
+ * @throws {@link HistoryError} if the history is malformed.
+ */
+export function checkLinearizable(
+  history: History,
+  model: Model,
+  options: CheckOptions & GapOptions = {},
+): CheckedHistory {
+  return concluded(modelFindings('linearizable', history, model, options), options.gaps ?? {});
+}
+
+/** Like {@link checkLinearizable}, but the order need only respect that of each process. */
+export function checkSequential(
+  history: History,
+  model: Model,
+  options: CheckOptions & GapOptions = {},
+): CheckedHistory {
+  return concluded(modelFindings('sequential', history, model, options), options.gaps ?? {});
+}
+
+/** Checks a history of registers, whose values are unique per key, for causal consistency. */
+export function checkCausal(
+  history: readonly Operation[],
+  level: CausalLevel = 'causal',
+  options: CausalOptions & GapOptions = {},
+): CheckedHistory {
+  const standard = {
+    model: kvModel(options.init),
+    consistency: { kind: 'causal', level },
+  } as const;
+  return checkOperations(history, standard, options, (operations, limits) =>
+    searchCausal(operations, level, { ...options, ...limits }),
+  );
+}
+
+/** Checks that each of the session guarantees holds on each key, whose initial value is `init`. */
+export function checkSessions(
+  history: readonly Operation[],
+  guarantees: readonly SessionGuarantee[],
+  init: unknown = null,
+  options: GapOptions & { readonly limitMs?: number } = {},
+): CheckedHistory {
+  const standard = { model: kvModel(init), consistency: { kind: 'session', guarantees } } as const;
+  return checkOperations(history, standard, options, (operations, limits) =>
+    searchSessions(operations, guarantees, init, { ...options, ...limits }),
+  );
+}
+
+/** Measures the staleness of the reads that are marked `eventual`, and checks it against `bounds`. */
+export function checkStaleness(
+  history: readonly Operation[],
+  bounds: StalenessBounds & GapOptions = {},
+): StalenessReport & HistoryFindings {
+  const consistency = { kind: 'staleness', bound: bounds.staleness ?? Infinity } as const;
+  const standard = { model: kvModel(bounds.init), consistency };
+  return checkOperations(history, standard, bounds, (operations) =>
+    searchStaleness(operations, bounds),
+  );
+}
+
+/**
+ * Checks a history of `txn` operations against an isolation level.
+ * @throws {@link HistoryError} if a non-null value is written twice to one key.
+ */
+export function checkTransactions(
+  history: readonly Operation[],
+  level: IsolationLevel = 'strict-serializable',
+  options: TransactionOptions & GapOptions = {},
+): TransactionResult & HistoryFindings {
+  const standard = {
+    model: transactionModel,
+    consistency: { kind: 'transactions', level },
+  } as const;
+  return checkOperations(history, standard, options, (operations, limits) =>
+    searchTransactions(operations, level, { ...options, ...limits }),
+  );
+}
+
+/** For the levels whose search takes a list. The caller's own operations appear in its result. */
+function checkOperations<Result extends Searched>(
+  history: readonly Operation[],
+  { model, consistency }: { readonly model: Model; readonly consistency: Consistency },
+  options: ReviewOptions,
+  search: (operations: readonly Operation[], limits: SearchRequest['limits']) => Result,
+): Result {
+  const columns = toColumns(history);
+  const first = { columns, model: compileModel(model), consistency };
+  const found = reviewed(first, options, ({ check, limits }) =>
+    check.columns === columns
+      ? search(history, limits)
+      : withGaps(search(operationsOf(check.columns), limits), readingGaps(columns)),
+  );
+  return concluded(found, options.gaps ?? {});
+}

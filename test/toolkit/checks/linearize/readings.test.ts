@@ -1,0 +1,167 @@
+// A history that can be read in two ways gets one verdict from the command and from the library.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import {
+  checkLinearizable,
+  checkStaleness,
+  kv,
+  linearizeFiles,
+  modelNamed,
+  readHistoryFile,
+  register,
+  type HistoryForm,
+  type Model,
+  type Operation,
+} from '../../../../conformance/history.ts';
+import { calls, gapsOf, timedOut, type Call } from './calls.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'bisim-readings-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function fileOf(records: readonly object[] | string): string {
+  const file = join(folder, 'history');
+  const lines = typeof records === 'string' ? [records] : records.map((r) => JSON.stringify(r));
+  writeFileSync(file, lines.join('\n'));
+  return file;
+}
+
+/** The verdict of a file, which must be that of the library too. */
+async function verdictOf(file: string, model: Model, form: HistoryForm = {}): Promise<string> {
+  const { verdict } = await linearizeFiles([file], { model, form });
+  const history = await readHistoryFile(file, { model, form });
+  expect(checkLinearizable(history, model).verdict).toBe(verdict);
+  return verdict;
+}
+
+describe('the reply of a write that is read', () => {
+  const historyWith = (first: unknown, second: unknown): Operation[] =>
+    calls(['put', 'a', first], ['put', 'b', second], ['get', null, 'b']);
+
+  it.each([
+    [true, false],
+    [1, 0],
+    [0, -1],
+    [200, 409],
+    ['OK', 'READONLY'],
+    ['OK', 'ERR code 7'],
+    [{ ok: true }, { ok: false }],
+    [{ ok: 1 }, { ok: 0 }],
+    [{ $metadata: { httpStatusCode: 200 } }, { $metadata: { httpStatusCode: 412 } }],
+    [{ error: null }, { error: 'disk full' }],
+    [{ status: 'ok' }, { status: 'rejected' }],
+  ])('blocks if it is not %j but %j', async (first, second) => {
+    const file = fileOf(historyWith(first, second));
+    expect(await verdictOf(file, kv)).toBe('unknown');
+    expect(await verdictOf(file, kv, { replies: 'refusals' })).toBe('violation');
+    expect(await verdictOf(file, kv, { replies: 'ignored' })).toBe('ok');
+  });
+
+  it.each([
+    [0, 0],
+    [1, 2],
+    [399, 400],
+    [201, 200],
+    ['created', 'updated'],
+    ['"9b2cf535"', '"5d41402a"'],
+    [{ revision: 2 }, { revision: 3 }],
+    [{ acknowledged: true }, { acknowledged: true, modifiedCount: 0 }],
+    [null, 'a'],
+  ])('passes if it is %j and then %j', async (first, second) => {
+    expect(await verdictOf(fileOf(historyWith(first, second)), kv)).toBe('ok');
+  });
+});
+
+describe('the library and the command agree', () => {
+  const put: Call = ['put', 1];
+  const get: Call = ['get', null, 1];
+
+  it.each<[string, string, Operation[], string?]>([
+    ['a read of another type', 'unknown', calls(put, ['get', null, '1'])],
+    ['similar keys', 'unknown', calls(put, get, ['get', null, null, { key: 'k ' }])],
+    ['a misspelled field', 'unknown', calls(put, ['get', null, 1, { reslt: 2 }])],
+    [
+      'the error of a timeout',
+      'ok',
+      calls(put, get, ['put', 2, null, { ...timedOut, error: 'x' }]),
+    ],
+    [
+      'two units of time',
+      'unknown',
+      calls(
+        ['put', 1, null, { invoke: 2e9, return: 2e12 }],
+        ['get', null, null, { process: 2, invoke: 2e9 + 5, return: 2e12 + 5 }],
+      ),
+    ],
+    [
+      'a lock that two hold',
+      'violation',
+      calls(['acquire', null, 1], ['acquire', null, 1]),
+      'mutex',
+    ],
+  ])('on %s: %s', async (_, verdict, history, name = 'kv') => {
+    const model = modelNamed(name)!;
+    expect(await verdictOf(fileOf(history), model)).toBe(verdict);
+    expect(checkLinearizable(history, model).verdict).toBe(verdict);
+  });
+
+  it('on a list that is not closed', async () => {
+    const file = fileOf(JSON.stringify(calls(put, get)).slice(0, -1));
+    expect(await verdictOf(file, kv)).toBe('unknown');
+    expect((await linearizeFiles([file], { recover: true })).verdict).toBe('ok');
+  });
+});
+
+describe('a long Jepsen history whose times contradict its lines', { tags: 'slow' }, () => {
+  const pair = (f: string, value: number, process: number, time: number): object[] => [
+    { type: 'invoke', f, value: f === 'read' ? null : value, process, time },
+    { type: 'ok', f, value, process, time: time + 5 },
+  ];
+  const padding = Array.from({ length: 25_000 }, (_, n) => pair('read', 2, 0, 100 + 10 * n)).flat();
+  const readAt = (time: number): string =>
+    fileOf([
+      ...pair('write', 1, 0, 10),
+      ...pair('read', 1, 1, time),
+      ...pair('write', 2, 0, 30),
+      ...padding,
+    ]);
+
+  it('passes if both orders do', async () => {
+    expect(await verdictOf(readAt(32), register)).toBe('ok');
+  });
+
+  it('is inconclusive if a read is stale by its time', async () => {
+    expect(await verdictOf(readAt(50), register)).toBe('unknown');
+    expect(await verdictOf(readAt(50), register, { order: 'lines' })).toBe('ok');
+  });
+});
+
+it('a pass is blocked if its second reading reaches a limit', () => {
+  // Apart, each key has two calls. As one key, they have no legal order, which takes long to show.
+  const onKey = (at: number): Call[] => {
+    const key = `k${' '.repeat(at)}`;
+    return [
+      ['append', `${at},`, null, { key, process: at, invoke: 0, return: 1 }],
+      ['get', null, `${at},`, { key, process: at, invoke: 2, return: 3 }],
+    ];
+  };
+  const history = calls(...Array.from({ length: 12 }, (_, at) => onKey(at)).flat());
+  const model: Model = { ...kv, step: (state, operation) => kv.step(state, operation) };
+  const { verdict, reason } = checkLinearizable(history, model, { maxSteps: 500 });
+  expect(verdict).toBe('unknown');
+  expect(reason).toContain('passes with names=exact, but has no verdict with names=merged');
+});
+
+it('a read that is not marked eventual must meet the bound of staleness too', () => {
+  const history = calls(
+    ['put', 1],
+    ['put', 2],
+    ['get', null, 2, { eventual: true }],
+    ['get', null, 1],
+  );
+  expect(gapsOf(checkStaleness(history, { staleness: 1 }))).toContain(
+    'ignored-result:unmarked reads',
+  );
+});
