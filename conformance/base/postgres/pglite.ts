@@ -73,10 +73,10 @@ class PgliteSessions extends Sessions {
     private readonly settingNames: Set<string>,
   ) {
     super(host);
-    host.noteGap(
-      'single-connection',
-      'without a server, the code ran on PGlite: one transaction at a time, and by default as a superuser, who bypasses row security',
-    );
+    host.noteGap({
+id: 'single-connection',
+text: 'without a server, the code ran on PGlite: one transaction at a time, and by default as a superuser, who bypasses row security',
+});
   }
 
   override async stop(): Promise<void> {

@@ -24,8 +24,6 @@ const probeDelayMsMin = 2;
 const probeDelayMsMax = 32;
 const quotedLengthMax = 60;
 const queryCanceled = '57014';
-const untriedRaces =
-  'races inside one SQL statement were tried only at its locks and, in part, before its commit';
 const terminated = (): Outcome => ({ error: new Error('Connection terminated') });
 
 export class ServerSessions extends Sessions {
@@ -72,10 +70,7 @@ export class ServerSessions extends Sessions {
       return;
     }
     session.owesCommit = false;
-    if (statement.stopsAtCommit) {
-      this.host.noteGap('unsplit-statements', untriedRaces, 'a limit of Bisim');
-      await this.#noteInnerCommit(statement);
-    }
+    if (statement.stopsAtCommit) await this.#noteInnerCommit(statement);
     session.connection ??= await this.#connections.take();
     this.active.add(session);
     statement.isSent = true;
@@ -120,7 +115,8 @@ export class ServerSessions extends Sessions {
       const waiters = [...waits.values()].filter((holders) =>
         holders.some((each) => !each.owesCommit),
       );
-      if (victim === undefined) return waiters.length > 1 ? this.#noteRace() : undefined;
+      // One COMMIT can wake both waiters, which then race on the server.
+      if (victim === undefined) return waiters.length > 1 ? this.host.noteRace() : undefined;
       if (running.length === 2 || (await this.#waitOnlyForRows(running))) await this.#abort(victim);
     }
   }
@@ -187,19 +183,11 @@ export class ServerSessions extends Sessions {
   async #noteInnerCommit({ config: { text } }: Statement): Promise<void> {
     if (!(await hasInnerCommit(text, this.#connections.monitor.query))) return;
     const start = shorten(text.trim().replaceAll(/\s+/g, ' '), quotedLengthMax);
-    this.host.noteGap(
-      'unscheduled-commit',
-      `no other call ran just before or after a COMMIT in the middle of a query: ${start}`,
-    );
-  }
-
-  /** One COMMIT can wake both waiters, which then race on the server. */
-  #noteRace(): void {
-    this.host.noteRace();
-    this.host.noteGap(
-      'unscheduled-waiters',
-      'two statements waited for locks at once, and only the order that the server chose was tried',
-    );
+    this.host.noteGap({
+      id: 'unscheduled-step',
+      text: `no other call ran just before or after a COMMIT in the middle of a query: ${start}`,
+      next: 'In the code, send each transaction as a query of its own. Otherwise, accept this gap in `gaps.accept` of bisim.config.ts.',
+    });
   }
 
   #awaitReply(ms: number): Promise<boolean> {

@@ -18,7 +18,7 @@ import { nextTurn, realTimers } from './realTimers.ts';
 import { RequestTime } from './requestTime.ts';
 import type { NetworkFaults, Runtime, RuntimeOptions } from './runtime.ts';
 import { sharedStores, storeHostKey, thread } from './storeHost.ts';
-import type { AttachedStore, SharedStore, StoreDump, StoreGapId, StoreHost } from './storeHost.ts';
+import type { AttachedStore, SharedStore, StoreDump, StoreGap, StoreHost } from './storeHost.ts';
 import type { StoreUse } from './storeUse.ts';
 import { VirtualClock } from './virtualClock.ts';
 
@@ -100,7 +100,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
       interleave: (target, options) => {
         this.hasExternalStore ||= options?.external === true;
         if (Object(Reflect.get(target, 'config')).serviceId === 'DynamoDB')
-          this.noteGap('store-choices-off', 'no stale reads, conflicts or SDK retries were tried');
+          this.noteGap({ id: 'store-choices-off', text: 'no stale reads, conflicts or SDK retries were tried' });
         return interleave(this, target, options);
       },
       network: <Body>(faults?: NetworkFaults) => new MemoryNetwork<Body>(this, faults),
@@ -295,11 +295,11 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
 
   noteRace(): void {
     this.hasStoreRace = true;
+    if (this.storeUse !== undefined) this.storeUse.hasStoreRace = true;
   }
 
-  noteGap(id: StoreGapId, text: string, accepted?: string): void {
-    this.storeUse?.gaps.set(id, text);
-    this.storeUse?.acceptances.set(id, accepted);
+  noteGap(gap: StoreGap): void {
+    this.storeUse?.gaps.set(gap.next ?? gap.id, gap);
   }
 
   fail(error: unknown): void {

@@ -101,11 +101,13 @@ function omissionLines({
   groups = [],
   unrelatedRacesLeft = 0,
   completed,
+  hasStoreRace,
 }: ScheduleCoverage): string[] {
   const left = groups.filter(({ isFinished }) => !isFinished);
   const omitted: string[] = [];
   if (left.length > 0) omitted.push(`races of two or three calls among ${groupsText(left)}`);
   if (unrelatedRacesLeft > 0) omitted.push('races between calls that share no data');
+  if (hasStoreRace) omitted.push('what follows once two statements wait for locks together');
   if (groups.length > 1 && completed.length === 0)
     omitted.push(
       'starting states, because calls that seem to share no data were searched separately',

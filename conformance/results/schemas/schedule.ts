@@ -101,6 +101,8 @@ export const scheduleCoverageSchema = z.object({
   unrelatedRacesLeft: count.optional(),
   /** Whether the code has pauses. Without them, calls can be interrupted only as they begin. */
   hasPauses: z.boolean(),
+  /** Two statements waited for locks at once. The server ordered them, and the rest of that schedule was not varied. */
+  hasStoreRace: z.literal(true).optional(),
   /** Pairs of actions, as `A || B`, that were never open at once. */
   neverOverlapped: z.array(z.string()),
 });

@@ -105,12 +105,13 @@ export class LoadedCode {
 
   /** `host` is the instance that uses the child, if any. */
   noteUnconfined(text: string, host = this.#latest): void {
-    host?.noteGap('unguarded-child', text);
+    const next = 'Give the binding by its path instead of importing it. Bisim then guards its imports too.';
+    host?.noteGap({ id: 'unguarded-connection', text, next });
   }
 
   #noteGap(): void {
     if (this.#unguarded.size === 0) return;
     const text = `statements may have bypassed the scratch database and the search, since Bisim cannot fully guard ${[...this.#unguarded].join(', or ')}`;
-    this.#latest?.noteGap('unguarded-connection', text);
+    this.#latest?.noteGap({ id: 'unguarded-connection', text });
   }
 }

@@ -3,37 +3,36 @@ import type { GapKindTable } from './gapKind.ts';
 /** The gaps of wrapped stores, scratch databases and bindings without a spec. */
 export const storeGaps = {
   'wrapped-code': {
-    class: 'fact',
+    class: 'blocking',
     meaning: 'Only the binding calls a wrapped object, whose methods await calls that never pause.',
     why: 'A race inside that method would pass.',
     next: "In the binding's `start`, wrap the store in `runtime.interleave`, instead of the code that uses it.",
   },
   'unwrapped-handle': {
-    class: 'fact',
-    meaning: 'The code passed only when some objects from its store were not wrapped.',
-    why: 'Calls on those objects were neither paused nor made to fail, so a race there would pass.',
+    class: 'blocking',
+    meaning: 'The code failed, but the cause may be the wrapper of its store, or a weak fake.',
+    why: 'If it is neither, the failure is a bug in the code.',
     next: 'If no such object leads to the store, write `runtime.interleave(store, { handles: false })` in the binding.',
     details:
-      '`runtime.interleave` also wraps the objects that a store returns, such as connections. A ' +
-      'wrapper is not identical to its object and cannot be cloned, which can break correct ' +
-      'code.',
+      '`runtime.interleave` also wraps callbacks, and the objects that a store returns, such as ' +
+      'connections. A wrapper is not identical to its object and cannot be cloned, which can ' +
+      'break correct code. Without the option `callbacks`, this gap also replaces a failure ' +
+      'that follows a fault inside a callback, or a plain store call during a callback that ' +
+      'excludes other callbacks, as a mutex does. To learn whether it does, Bisim repeats the ' +
+      'failing schedule and calls the method once more, with an empty callback.',
   },
-  'unscheduled-callback': {
+  'unscheduled-step': {
     class: 'fact',
-    meaning: 'Races and faults inside a callback or a cursor of a store were not all checked.',
-    why: 'A race or a partial write inside it would pass.',
-    next: 'If the store isolates and rolls back as the real one does, write `runtime.interleave(store, { callbacks: true })` in the binding. Otherwise, accept this gap in `gaps.accept` of bisim.config.ts.',
+    meaning: 'The code took a step on its store that was not paused, or not made to fail.',
+    why: 'A race at that step, or code that mishandles its failure, would pass.',
+    next: 'In the binding, wrap a store that has a plain async method for each step. Otherwise, accept this gap in `gaps.accept` of bisim.config.ts.',
     details:
-      'Without `callbacks: true`, this gap replaces a failure that follows a fault inside a ' +
-      'callback, or a plain store call during a callback that excludes other callbacks, as a ' +
-      'mutex does. To learn whether a callback excludes others, Bisim repeats the failing ' +
-      'schedule and calls the method once more, with an empty callback. The gap is also ' +
-      'reported if callbacks run as one step. It always remains for a method of an external ' +
-      'handle that is not `async`, a callback inside an options object, and a cursor that is ' +
-      'read with `for await`.',
+      'Such steps are: the calls in a callback that runs as one step, or that lies inside an ' +
+      'options object; a cursor that is read with `for await`; a store call that ends after ' +
+      'its action has returned; and a commit in the middle of a query or a procedure.',
   },
   'single-connection': {
-    class: 'fact',
+    class: 'blocking',
     meaning: 'PGlite ran one transaction at a time, so no anomaly between two of them could occur.',
     why: 'A lost update, write skew or deadlock between open transactions would pass.',
     next: "Name a PostgreSQL server in the binding: pass `url: process.env['POSTGRES_URL']` to `scratchDatabase`, and set that variable.",
@@ -55,23 +54,6 @@ export const storeGaps = {
       'under `Limit` after a race or a fault. Two behaviours at once, and a stale read while ' +
       'calls overlap, are tried only as far as the steps allow.',
   },
-  'unscheduled-commit': {
-    class: 'fact',
-    meaning: 'A procedure or a query commits before its end, and no other call ran at that commit.',
-    why: 'A race just before or after that commit would pass.',
-    next: 'In the code, send each transaction as a query of its own. Otherwise, accept this gap in `gaps.accept` of bisim.config.ts.',
-  },
-  'unsplit-statements': {
-    class: 'fact',
-    meaning:
-      'A PostgreSQL statement was interrupted only at a lock, or by one call before its commit.',
-    why: 'A race that needs two statements to be half done at once would pass.',
-    next: 'To race the parts of a query, send them as separate queries between BEGIN and COMMIT.',
-    details:
-      'The gap is always accepted. A statement outside a transaction commits by itself, and ' +
-      'only one other call can run before that commit. None can if the query has waited for a ' +
-      'lock, uses the option `rows`, or writes only by reading a view.',
-  },
   'kept-role': {
     class: 'fact',
     meaning: 'The schema changes a role that may be in real use, so the role was left as it is.',
@@ -83,30 +65,15 @@ export const storeGaps = {
       '`schema` would create it with the same powers, Bisim skips the statements that drop, ' +
       'create or alter it.',
   },
-  'unguarded-child': {
-    class: 'fact',
-    meaning:
-      "The code used a thread or a process that a test's own imports or hooks had started, or a `Worker` that they had imported. Or a binding that was given as a value started one before `database.pool`.",
-    why: 'It may have the real environment, and so may have changed a real database.',
-    next: 'Give the binding by its path instead of importing it. Bisim then guards its imports too.',
-  },
   'unguarded-connection': {
-    class: 'fact',
-    meaning: 'A child process, a native add-on or background work may have used another database.',
+    class: 'blocking',
+    meaning:
+      'A child process, a thread, a native add-on or background work may have used another database.',
     why: 'Such statements are not checked for races, and may change real data.',
-    next: 'Send its statements through the pool from `database.pool`. If it uses no other database, accept this gap in `gaps.accept` of bisim.config.ts.',
-  },
-  'unscheduled-waiters': {
-    class: 'fact',
-    meaning: 'Two statements waited for locks at once. The rest of such a schedule was not varied.',
-    why: 'A race of three calls that depends on which one gets the lock would pass.',
-    next: 'Only the server can order them, so accept this gap in `gaps.accept` of bisim.config.ts. Races of two calls are not affected.',
-  },
-  'unawaited-store-call': {
-    class: 'fact',
-    meaning: 'An action returned before one of its store calls, which was never made to fail.',
-    why: 'That store call was never made to fail, so a silently lost write would pass.',
-    next: 'Await the store call in the code. If it is meant to run in the background, make it an action of its own.',
+    next: 'Send its statements through the pool from `database.pool`. If it changes no data that matters, accept this gap in `gaps.accept` of bisim.config.ts.',
+    details:
+      "That includes a thread or a process that a test's own imports or hooks had started, and " +
+      'one that a binding which was given as a value started before `database.pool`.',
   },
   'no-spec': {
     class: 'scope',
@@ -123,17 +90,12 @@ export const storeGaps = {
     declaredBy: 'a binding without `spec`',
   },
   'unobserved-store': {
-    class: 'fact',
+    class: 'blocking',
     meaning: 'A binding without a spec wraps a store, but has no `observe` that reads it.',
     why: 'A race that corrupts data which no listed call returns would pass.',
     next: "Add `observe` to the binding, and return the store's contents from it, with effects such as sent messages.",
-    details: 'Leave a cache out of `observe`. It needs only an action that reads through it.',
-  },
-  'pending-timer': {
-    class: 'fact',
-    meaning: 'A call of a binding without a spec set a timer, and no action let it fire.',
-    why: "A race with the timer's work would pass.",
-    next: 'Add an action to the binding that calls `runtime.advance(ms)`, with the `runtime` that `start` receives. If the timer does no work, clear it in the code.',
+    details:
+      'Leave a cache out of `observe`: it needs only an action that reads through it. If the cache is the only such store, write `observe: () => ({})`.',
   },
   'ignored-data': {
     class: 'scope',

@@ -7,6 +7,8 @@ import { isClean, type StrategyResult } from '../strategyResult.ts';
 
 const noSpecText =
   'a bug that also occurs when calls run one at a time is not found without a spec';
+const timerAdvice =
+  'Add an action to the binding that calls `runtime.advance(ms)`, with the `runtime` that `start` receives. If the timer does no work, clear it in the code.';
 
 /** The fatal gap of a binding whose schedules could show nothing, if it is one. */
 export function vacuityGap<S>(
@@ -71,7 +73,7 @@ export async function specFreeResult<S>(
   );
   for (const [name, { leavesTimer }] of policy.observed.traitsByAction)
     if (leavesTimer && !hasClock)
-      gaps.push(gap('pending-timer', `${name} sets a timer that never fired`, { name }));
+      gaps.push(gap('unfired-timers', `${name} sets a timer that never fired`, { name, next: timerAdvice }));
   gaps.push(...result.gaps);
   return {
     ...rest,
