@@ -1,4 +1,5 @@
 /** The interface through which a search of schedules takes over the decisions of a runtime. */
+import type { CallbackReply } from './callbackReply.ts';
 import type { CallSite } from './callSites.ts';
 import type { StoreChoice } from './storeHost.ts';
 
@@ -16,6 +17,8 @@ export interface StoreCall {
   readonly within?: readonly StoreCall[] | undefined;
   /** Repeats it with another callback. Absent if the binding has set `callbacks`. */
   probe?: (callback: () => unknown) => Promise<unknown>;
+  /** Present if one of its arguments is a function, through which the store may answer. */
+  readonly callbackReply?: CallbackReply | undefined;
   /** The `tableID.columnID` of each column whose values come from a sequence. */
   serialFields?: readonly string[];
   /** Absent until the method has returned or thrown. */
@@ -34,6 +37,10 @@ export type Pause =
   | { readonly kind: 'commit'; readonly storeCall: StoreCall }
   | { readonly kind: 'pause' }
   | { readonly kind: 'message'; readonly route: string };
+
+/** Whether it belongs to a store call, and the code would learn that this has failed. */
+export const canFailAt = (pause: Pause): boolean =>
+  'storeCall' in pause && pause.storeCall.callbackReply?.canFail !== false;
 
 export interface Controller {
   /** Resolves when the code may continue. A rejection makes the store call fail. */

@@ -72,6 +72,7 @@ const nestedFields = {
     'refusals',
     'results',
     'stale',
+    'unordered',
   ]),
   deterministic: exhaustiveFieldList<RuntimeOptions>()(['now', 'autoAdvance']),
 };

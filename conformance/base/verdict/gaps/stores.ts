@@ -29,7 +29,13 @@ export const storeGaps = {
     details:
       'Such steps are: the calls in a callback that runs as one step, or that lies inside an ' +
       'options object; a cursor that is read with `for await`; a store call that ends after ' +
-      'its action has returned; and a commit in the middle of a query or a procedure.',
+      'its action has returned, or that answers through a callback without an error; and a commit in the middle of a query or a procedure.',
+  },
+  'impossible-fault': {
+    class: 'blocking',
+    meaning: 'The binding asks for faults, but its code made no store call that can fail.',
+    why: 'Code that mishandles the failure of its store would pass.',
+    next: 'Wrap a store in `runtime.interleave` whose methods return promises or take error-first callbacks. If nothing can fail, remove `faults` from `overlap`.',
   },
   'single-connection': {
     class: 'blocking',
@@ -84,10 +90,22 @@ export const storeGaps = {
   },
   'generated-values': {
     class: 'scope',
-    meaning: 'Ids, random values, timestamps or the order of rows differed from a sequential run.',
+    meaning: 'Ids, random values, timestamps or an arbitrary order differed from a sequential run.',
     why: 'A race that changes only such a value would pass.',
     next: 'If such a value matters, return or observe what it refers to instead.',
     declaredBy: 'a binding without `spec`',
+  },
+  'excused-difference': {
+    class: 'blocking',
+    meaning:
+      'A schedule matched a sequential run only with a list in another order, or with other equal ids.',
+    why: 'If the order matters, as in a queue, or the ids name one kind of thing, this is a race.',
+    next: 'If the numbers are ids of different tables, put those of each table into a field of their own, or accept this gap in `gaps.accept` of bisim.config.ts. Otherwise, correct the race.',
+    details:
+      'The order of a table, a Map or a Set is never compared. Neither is that of a query ' +
+      'without ORDER BY, or one that differs between two sequential runs of the same calls. ' +
+      'Equal ids are this gap only in a field that holds equal numbers in sequential runs too. ' +
+      'Elsewhere they are a violation.',
   },
   'unobserved-store': {
     class: 'blocking',

@@ -51,6 +51,14 @@ function rejectInvalid<S>(overlap: OverlapOptions, { binding, options }: Running
       "write errors: ['40001', /busy/, ConflictError] or refusals: [false, 'busy']",
     );
   }
+  const { unordered = [] } = overlap;
+  if (!Array.isArray(unordered) || unordered.some((name) => typeof name !== 'string')) {
+    throw new BindingError(
+      'parameters',
+      `overlap.unordered of binding ${binding.name} is not a list of names`,
+      "write unordered: ['sent', 'List.items']",
+    );
+  }
   if (typeof recovers !== 'boolean') {
     throw new BindingError(
       'parameters',

@@ -5,6 +5,7 @@
  * steer the search to the likeliest races: a call that stalls between two of its store calls, while
  * enabled calls with the same arguments run.
  */
+import { canFailAt } from '../../../base/runtime/controller.ts';
 import type { StoreChoice } from '../../../base/runtime/storeHost.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
 import { clientActor } from './pct.ts';
@@ -278,7 +279,7 @@ export class StepLister<S> {
       add({ type: 'timer', call }, { preemptions: 1 });
     if (faults >= this.policy.faultsMax || !call.isRunning || !('storeCall' in held.pause))
       return steps;
-    add({ type: 'fail', call, held }, { faults: 1 });
+    if (canFailAt(held.pause)) add({ type: 'fail', call, held }, { faults: 1 });
     // A database rolls back the transaction of a dead client, but would not notice this crash.
     if (open.every(({ runningStoreCalls }) => runningStoreCalls === 0))
       add({ type: 'crash', call }, { faults: 1 });

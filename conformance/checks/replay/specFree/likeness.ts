@@ -2,10 +2,11 @@
  * Compares data from two runs up to what each run generated. `{ id: 2, at: '…10:00:01Z' }` from a
  * race is like `{ id: 1, at: '…10:00:00Z' }` from a sequential run, if the store issued both ids.
  *
- * A place is a path without indexes, such as `orders[].id`. Every place at which a difference was
- * tolerated is reported.
+ * A place is a path without indexes, such as `orders[].id`. `compare` finds the places that differ,
+ * and `review` then demands that those differences are a one-to-one renaming.
  */
-import { isList, type Data } from './snapshot.ts';
+import { occurrencesIn, repeatsOf, type Leaf, type Occurrence, type Use } from './repeats.ts';
+import { isCollection, isList, sorted, type Data } from './snapshot.ts';
 
 /** What a run generated. */
 export interface Provenance {
@@ -24,9 +25,21 @@ export interface DataSample {
   readonly run: Provenance;
   /** The data is a single id that the call got from its store. */
   readonly isId?: boolean;
+  /** The numbers of rows that the call got from its queries, if none has an ORDER BY. */
+  readonly unorderedCounts?: readonly number[];
 }
 
-type Leaf = null | boolean | number | string;
+export interface Difference {
+  readonly place: string;
+  /** `repeats` means that other numbers are equal, in a field that may hold ids of several tables. */
+  readonly kind: 'value' | 'order' | 'repeats';
+}
+
+export interface Review {
+  readonly tolerated: readonly Difference[];
+  /** The differences that are harmless in some programs, and a race in others. */
+  readonly doubts: readonly Difference[];
+}
 
 /** The data of two runs at one place. */
 export type Pair = readonly [place: string, a: DataSample, b: DataSample];
@@ -49,6 +62,14 @@ const tokenLengthMin = 8;
 export const namedId = (place: string, id: string | number): string =>
   valueAt(place.replaceAll(/.*\.|_/g, '').toLowerCase(), String(id));
 
+/** The name by which a binding and a report know a place, such as `carts.*.items`. */
+export const placeName = (place: string): string =>
+  place
+    .replaceAll(uuids, '*')
+    .replaceAll(/(?<![a-z\d])\d+/gi, '*')
+    .replaceAll('[].value', '.*')
+    .replace(/^\./, '');
+
 const isUuid = (text: string): boolean => text.length === 36 && uuid.test(text);
 /** Whether a text could be a random token, rather than a status or an amount. */
 const looksRandom = (data: Data): boolean =>
@@ -64,44 +85,75 @@ export class Likeness {
   private readonly constants = new Set<string>();
   private readonly initialValues = new Set<string>();
 
-  /** `argumentText` holds the arguments of all calls. A UUID among them is not generated. */
-  constructor(private readonly argumentText: string) {}
+  /** The names of the arrays whose order a query leaves open, or two sequential runs gave differently. */
+  private readonly shuffledPlaces = new Set<string>();
+  /** The names of the places at which one result or state of a sequential run repeats a value. */
+  private readonly repeatingPlaces = new Set<string>();
+  /** By the name of a place: whether each value that a call put there was one of its arguments. */
+  private readonly holdsArguments = new Map<string, boolean>();
+  private readonly argumentNumbers: ReadonlySet<string>;
 
-  /** Returns the places at which differences were tolerated, or undefined if the data differ. */
-  compare(place: string, a: DataSample, b: DataSample): string[] | undefined {
+  /**
+   * `argumentText` holds the arguments of all calls. A UUID among them is not generated.
+   * `unordered` names the arrays whose order the binding has declared to be meaningless.
+   */
+  constructor(
+    private readonly argumentText: string,
+    private readonly unordered: readonly string[] | undefined,
+  ) {
+    this.argumentNumbers = new Set(argumentText.match(/\d+/g));
+  }
+
+  /** Returns undefined unless the data differ only in generated values and in the order of lists. */
+  compare(place: string, a: DataSample, b: DataSample): Difference[] | undefined {
     if (a.data === b.data) return [];
-    return a.isId === true && b.isId === true ? [place] : this.match(place, a.data, b.data, a, b);
+    if (a.isId === true && b.isId === true) return [{ place, kind: 'value' }];
+    return this.match(place, a.data, b.data, a, b);
   }
 
   /**
-   * Generated values may differ between runs, but not in which of them are equal. Two callers that
-   * get one id, or two keys for one account, are the result of a race. Each pair must be alike.
+   * Judges the differences that `compare` has found in some pairs. Generated values may differ
+   * between runs, but not in which of them are equal: two rows with one id, or two keys for one
+   * account, are the result of a race. Returns undefined for such a result.
    */
-  haveSameRepeats(pairs: readonly Pair[]): boolean {
-    const places = new Set(pairs.flatMap((pair) => this.compare(...pair) ?? []));
-    if (places.size === 0) return true;
-    const [leaves, others] = ([1, 2] as const).map((side) => {
-      const found = new Map<string, Leaf[]>();
-      for (const pair of pairs) leavesOf(pair[0], pair[side].data, found);
-      return found;
-    });
-    const agree = (xs: readonly Data[] = [], ys: readonly Data[] = []): boolean =>
-      xs.length !== ys.length || new Set(xs).size === new Set(ys).size;
-    const isIdentity = (place: string): boolean => {
-      const texts = [leaves!, others!].flatMap((each) => each.get(place) ?? []).map(String);
-      // The numbers in a log or an outbox may be ids of several tables, and be equal by chance.
-      const mayBeMixed = place.includes('[]') && texts.every((text) => /^(\d+|null)$/.test(text));
-      const isRandom = this.randomPlaces.get(place) === 'any';
-      return !mayBeMixed && !isRandom && !texts.some((text) => timeLike.test(text));
-    };
-    const uuidsOf = (found: Map<string, Leaf[]>): string[] =>
-      [...found].flatMap(([place, values]) =>
-        this.randomPlaces.get(place) === 'any' ? [] : (JSON.stringify(values).match(uuids) ?? []),
-      );
-    return (
-      agree(uuidsOf(leaves!), uuidsOf(others!)) &&
-      [...places].filter(isIdentity).every((at) => agree(leaves!.get(at), others!.get(at)))
+  review(pairs: readonly Pair[], differences: readonly Difference[]): Review | undefined {
+    if (differences.length === 0) return { tolerated: [], doubts: [] };
+    const named = differences.map(({ place, kind }) => ({ place: placeName(place), kind }));
+    const renamed = new Set(named.flatMap(({ place, kind }) => (kind === 'value' ? place : [])));
+    const sides = ([1, 2] as const).map((side) =>
+      pairs.flatMap((pair, i) =>
+        occurrencesIn(pair[0], pair[side].data).flatMap((each) => this.usesAt(each, i, renamed)),
+      ),
     );
+    const differ = (
+      isCounted: (use: Use) => boolean,
+      isOrdered = (_place: string) => false,
+    ): boolean => {
+      const [ours, theirs] = sides.map((uses) => repeatsOf(uses.filter(isCounted), isOrdered));
+      return ours !== theirs;
+    };
+    // The numbers in a log or an outbox may be ids of several tables, and be equal by chance.
+    const isMixed = ({ kind, value }: Use): boolean =>
+      this.repeatingPlaces.has(kind) && /^\d+$/.test(value);
+    const isCertain = (use: Use): boolean => !isMixed(use);
+    if (differ(isCertain)) return undefined;
+    const mixed = [...renamed].filter((place) => differ((use) => use.kind === place));
+    // Rows that differ only in generated values show their order by where else those occur.
+    const arrays = new Set(sides[0]!.flatMap(({ indexes }) => indexes.map(([place]) => place)));
+    const moved = [...arrays].filter((array) => differ(isCertain, (place) => place === array));
+    const orders = [
+      ...named.filter(({ kind }) => kind === 'order'),
+      ...moved.map((place): Difference => ({ place, kind: 'order' })),
+    ];
+    const doubted = orders.filter(({ place }) => !this.isUnordered(place));
+    if (doubted.length > 0 && this.unordered !== undefined) return undefined;
+    return {
+      tolerated: [
+        ...named.filter(({ kind }) => kind === 'value'),
+        ...orders.filter(({ place }) => this.isUnordered(place)),
+      ],
+      doubts: [...doubted, ...mixed.map((place): Difference => ({ place, kind: 'repeats' }))],
+    };
   }
 
   /** Equal for data that differ only in timestamps and random values. */
@@ -148,6 +200,57 @@ export class Likeness {
     }
   }
 
+  /** Learns from two runs of the same calls which arrays have no fixed order, and which values repeat. */
+  learnStructure(place: string, a: DataSample, differences: readonly Difference[] = []): void {
+    for (const each of differences)
+      if (each.kind === 'order') this.shuffledPlaces.add(placeName(each.place));
+    const seen = new Set<string>();
+    for (const each of occurrencesIn(place, a.data)) {
+      const name = placeName(each.place);
+      const key = valueAt(name, String(each.value));
+      if (each.value !== null && seen.has(key)) this.repeatingPlaces.add(name);
+      seen.add(key);
+    }
+  }
+
+  /** Learns where a call, whose arguments are in `callText`, has put numbers that are not its own. */
+  learnSources(callText: string, place: string, before: Data, after: Data): void {
+    const keyOf = (each: Occurrence): string => valueAt(placeName(each.place), String(each.value));
+    const known = new Set(occurrencesIn(place, before).map(keyOf));
+    const given = new Set(callText.match(/\d+/g));
+    for (const each of occurrencesIn(place, after)) {
+      if (each.value === null || known.has(keyOf(each))) continue;
+      const name = placeName(each.place);
+      if (this.holdsArguments.get(name) !== false)
+        this.holdsArguments.set(name, given.has(String(each.value)));
+    }
+  }
+
+  private isUnordered(name: string): boolean {
+    return this.shuffledPlaces.has(name) || this.unordered?.includes(name) === true;
+  }
+
+  /** The generated values in a leaf of the pair with this `index`. */
+  private usesAt(occurrence: Occurrence, index: number, renamed: ReadonlySet<string>): Use[] {
+    const { place, value, fields } = occurrence;
+    if (value === null || this.randomPlaces.get(place) === 'any') return [];
+    const text = String(value);
+    const name = placeName(place);
+    const isWhole = !timeLike.test(text) && (this.isRandom(place, text) || renamed.has(name));
+    const found = text.match(uuids) ?? [];
+    if (!isWhole && found.length === 0) return [];
+    // Anything with a digit may itself have been renamed.
+    const words = fields
+      .filter(([at, field]) => !/\d/.test(String(field)) && !this.randomPlaces.has(at))
+      .map(([, field]) => field);
+    const surroundings = JSON.stringify([index, name.replaceAll(/\d+/g, '*'), words]);
+    const indexes = occurrence.indexes.map(([at, i]) => [placeName(at), i] as const);
+    // A number is unique only within its table, whereas a random value is so everywhere.
+    if (found.length > 0)
+      return found.map((id) => ({ kind: '', value: id, surroundings, indexes }));
+    return [{ kind: this.isRandom(place, text) ? '' : name, value: text, surroundings, indexes }];
+  }
+
   /** A call that returns a token or "sold out" has only one random result. */
   private isRandom(place: string, text: string): boolean {
     const kind = this.randomPlaces.get(place);
@@ -162,32 +265,39 @@ export class Likeness {
     y: Data,
     a: DataSample,
     b: DataSample,
-  ): string[] | undefined {
+  ): Difference[] | undefined {
     if (x === y) return [];
     if (x === null || y === null || typeof x !== typeof y) return undefined;
     if (typeof x !== 'object' && typeof y !== 'object')
-      return this.areLeavesAlike(place, String(x), String(y), a, b) ? [place] : undefined;
+      return this.areLeavesAlike(place, String(x), String(y), a, b)
+        ? [{ place, kind: 'value' }]
+        : undefined;
     if (typeof x !== 'object' || typeof y !== 'object') return undefined;
     if (isList(x) || isList(y))
-      return isList(x) && isList(y) ? this.matchLists(`${place}[]`, x, y, a, b) : undefined;
+      return isList(x) && isList(y) ? this.matchLists(place, x, y, a, b) : undefined;
     const [keys, otherKeys] = [Object.keys(x), Object.keys(y)];
     if (keys.length !== otherKeys.length) return undefined;
     if (keys.join() !== otherKeys.join())
-      return this.matchLists(`${place}[]`, entriesOf(x), entriesOf(y), a, b);
+      return this.matchLists(place, entriesOf(x), entriesOf(y), a, b);
     return all(keys, (key) => this.match(`${place}.${key}`, x[key]!, y[key]!, a, b));
   }
 
   /** Rows and messages may be in another order. Numbers may be a tuple, and keep theirs. */
   private matchLists(
-    place: string,
+    listPlace: string,
     xs: readonly Data[],
     ys: readonly Data[],
     a: DataSample,
     b: DataSample,
-  ): string[] | undefined {
+  ): Difference[] | undefined {
     if (xs.length !== ys.length) return undefined;
+    const place = `${listPlace}[]`;
+    if (xs.length > 1 && a.unorderedCounts?.includes(xs.length))
+      this.shuffledPlaces.add(placeName(listPlace));
     const inOrder = all([...xs.keys()], (i) => this.match(place, xs[i]!, ys[i]!, a, b));
     const isTuple = xs.every((x) => typeof x !== 'object' && !/[a-z]/i.test(String(Object(x))));
+    const order: Difference = { place: listPlace, kind: 'order' };
+    if (inOrder?.length && this.hasIdsOutOfOrder(listPlace, xs, ys)) return [...inOrder, order];
     if (inOrder !== undefined || isTuple || typeof xs[0] === 'boolean') return inOrder;
     const unmatched = [...ys];
     const tolerated = all(xs, (x) => {
@@ -197,7 +307,23 @@ export class Likeness {
       if (at >= 0) unmatched.splice(at, 1);
       return matches[at];
     });
-    return tolerated && [...tolerated, `the order of ${place}`];
+    if (tolerated === undefined || isCollection(xs)) return tolerated;
+    const isState = listPlace.startsWith('.');
+    return isState && isTable(xs, a.run) && isTable(ys, b.run) ? tolerated : [...tolerated, order];
+  }
+
+  /** Whether the numbers of some field rise or fall along the sequential array `ys`, but not along `xs`. */
+  private hasIdsOutOfOrder(place: string, xs: readonly Data[], ys: readonly Data[]): boolean {
+    if (isCollection(xs)) return false;
+    const ours = leavesOf(place, xs);
+    return [...leavesOf(place, ys)].some(([at, theirs]) => {
+      const direction = theirs.length === ys.length ? directionOf(theirs) : 0;
+      return (
+        direction !== 0 &&
+        !this.randomPlaces.has(at) &&
+        directionOf(ours.get(at) ?? []) !== direction
+      );
+    });
   }
 
   private areLeavesAlike(
@@ -218,6 +344,8 @@ export class Likeness {
       if (isUuid(p) && isUuid(q))
         return !isSeeded && ![p, q].some((id) => this.argumentText.includes(id));
       const areIds = place.endsWith('.id') && !isText && /^\d+$/.test(p + q);
+      const areGiven = [p, q].every((id) => this.argumentNumbers.has(id));
+      if (areGiven && this.holdsArguments.get(placeName(place)) === true) return false;
       if (areIds || (isId(x, p, a) && isId(y, q, b))) return !(isSeeded && areIds);
       const differenceMs = timeOf(place, p, a.run) - timeOf(place, q, b.run);
       const slackMs = clockToleranceMs + a.run.slackMs + b.run.slackMs;
@@ -242,17 +370,31 @@ function timeOf(place: string, text: string, run: Provenance): number {
   return isNear || timePlace.test(place) ? ms : Number.NaN;
 }
 
+/** 1 if these are rising serial numbers, -1 if they are falling ones, and otherwise 0. */
+function directionOf(values: readonly unknown[]): number {
+  // Longer numbers may be times, which need not follow the order of a list.
+  if (!values.every((value) => /^\d{1,9}$/.test(String(value)))) return 0;
+  const signs = values.slice(1).map((value, i) => Math.sign(Number(value) - Number(values[i])));
+  return signs.every((sign) => sign === signs[0]) ? (signs[0] ?? 0) : 0;
+}
+
+/** A store in memory may keep a table as an array, in the order of the ids that it has returned. */
+function isTable(rows: readonly Data[], { ids }: Provenance): boolean {
+  const rowIds = rows.map((row) => String(Reflect.get(Object(row), 'id')));
+  return directionOf(rowIds) === 1 && rowIds.every((id) => ids.has(id));
+}
+
 const valueAt = (place: string, text: string): string => `${place}\0${text}`;
 
 const entriesOf = (record: Readonly<Record<string, Data>>): Data[] =>
-  Object.entries(record).map(([id, value]) => ({ id, value }));
+  sorted(Object.entries(record).map(([id, value]) => ({ id, value })));
 
-/** Joins the tolerated places of all items, unless one of them differs. */
+/** Joins the differences of all items, unless one of them is not alike. */
 export function all<T>(
   items: readonly T[],
-  compare: (item: T) => string[] | undefined,
-): string[] | undefined {
-  const tolerated: string[] = [];
+  compare: (item: T) => Difference[] | undefined,
+): Difference[] | undefined {
+  const tolerated: Difference[] = [];
   for (const item of items) {
     const places = compare(item);
     if (places === undefined) return undefined;

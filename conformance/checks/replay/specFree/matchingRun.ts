@@ -7,7 +7,7 @@
  */
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import type { SchedulePolicy } from '../schedules/policy.ts';
-import { all, type Likeness, type Pair } from './likeness.ts';
+import { all, type Difference, type Likeness, type Pair, type Review } from './likeness.ts';
 import type { SequenceNode, SequentialRuns } from './sequentialRuns.ts';
 import type { Segment, Transcript } from './transcript.ts';
 
@@ -28,9 +28,8 @@ export interface Attempt extends Order {
   readonly last: SequenceNode;
 }
 
-export interface Match {
+export interface Match extends Review {
   readonly orders: readonly Order[];
-  readonly tolerated: readonly string[];
 }
 
 export interface OrderContext {
@@ -39,6 +38,8 @@ export interface OrderContext {
   readonly policy: Pick<SchedulePolicy<unknown>, 'actionOf' | 'isExpected' | 'mayBeStale'>;
   /** Compares only the states, and whether each call threw or returned `false`. */
   readonly ignoresValues?: boolean;
+  /** A match may have doubts. */
+  readonly admitsDoubts?: boolean;
 }
 
 const attemptsMax = 300;
@@ -59,7 +60,7 @@ export class MatchingRunSearch {
 
   async find(from: SequenceNode, earlier: readonly Order[] = []): Promise<Match | undefined> {
     const segment = this.segments[earlier.length];
-    if (segment === undefined) return { orders: earlier, tolerated: [] };
+    if (segment === undefined) return { orders: earlier, tolerated: [], doubts: [] };
     const orders = this.ordersOf(segment).map((calls): Order => {
       return { segment, from, calls, to: from.after(...calls.map(({ label }) => label)) };
     });
@@ -68,19 +69,19 @@ export class MatchingRunSearch {
       if (this.isExhausted) return undefined;
       const last = await this.learn(order, this.segments.slice(earlier.length + 1));
       const replies = order.calls.map((call, i) => this.compareReply(order, call, i));
-      const { likeness } = this.context;
-      const state = this.compareState(order);
       const areRepliesAlike = !replies.includes(undefined);
-      const hasOtherRepeats =
-        areRepliesAlike &&
-        !likeness.haveSameRepeats([...earlier, order].flatMap((each) => this.valuePairsOf(each)));
-      const tolerated = hasOtherRepeats ? undefined : all([...replies, state], (places) => places);
-      const rest = tolerated && (await this.find(order.to, [...earlier, order]));
-      if (rest) return { ...rest, tolerated: [...tolerated, ...rest.tolerated] };
+      const review = areRepliesAlike ? this.review([...earlier, order]) : undefined;
+      const rest = review && (await this.find(order.to, [...earlier, order]));
+      if (rest) {
+        const tolerated = [...review.tolerated, ...rest.tolerated];
+        return { orders: rest.orders, tolerated, doubts: [...review.doubts, ...rest.doubts] };
+      }
+      if (review !== undefined) continue;
+      const areRepliesWrong = areRepliesAlike && !this.review([...earlier, order], false);
       const differing = order.calls.filter((_, i) =>
-        hasOtherRepeats ? replies[i]!.length > 0 : replies[i] === undefined,
+        areRepliesWrong ? replies[i]!.length > 0 : replies[i] === undefined,
       );
-      if (tolerated === undefined) this.attempts.push({ ...order, earlier, differing, last });
+      this.attempts.push({ ...order, earlier, differing, last });
     }
     return undefined;
   }
@@ -114,12 +115,15 @@ export class MatchingRunSearch {
     return incomplete.includes(call) || (isContended && this.context.policy.isExpected(call));
   }
 
-  private compareState({ segment, to }: Order): string[] | undefined {
-    const { likeness } = this.context;
-    if (segment.state === undefined) return [];
-    const pair: Pair = ['', segment.state, to.state!];
-    const tolerated = likeness.compare(...pair);
-    return tolerated && likeness.haveSameRepeats([pair]) ? tolerated : undefined;
+  /** Compares the replies of these orders together, and with them the state after the last one. */
+  private review(orders: readonly Order[], includesState = true): Review | undefined {
+    const { likeness, admitsDoubts } = this.context;
+    const { segment, to } = orders.at(-1)!;
+    const pairs = orders.flatMap((order) => this.valuePairsOf(order));
+    if (includesState && segment.state !== undefined) pairs.push(['', segment.state, to.state!]);
+    const differences = all(pairs, (pair) => likeness.compare(...pair));
+    const review = differences && likeness.review(pairs, differences);
+    return admitsDoubts === true || review?.doubts.length === 0 ? review : undefined;
   }
 
   /** The replies that `compareReply` has compared by their values, with those of the order. */
@@ -128,13 +132,13 @@ export class MatchingRunSearch {
     if (ignoresValues === true) return [];
     const nodes = to.lineage.slice(from.labels.length + 1);
     return calls.flatMap((call, i): Pair[] =>
-      segment.incomplete.includes(call) || segment.retries.includes(call)
+      segment.incomplete.includes(call) || segment.retries.includes(call) || policy.mayBeStale(call)
         ? []
         : [[policy.actionOf(call.label), this.transcript.replyOf(call)!, nodes[i]!.reply!]],
     );
   }
 
-  private compareReply(order: Order, call: ScheduledCall, index: number): string[] | undefined {
+  private compareReply(order: Order, call: ScheduledCall, index: number): Difference[] | undefined {
     const { likeness, policy, ignoresValues } = this.context;
     const { segment, from, to } = order;
     if (segment.incomplete.includes(call) || policy.mayBeStale(call)) return [];

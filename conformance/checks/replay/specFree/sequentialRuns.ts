@@ -96,9 +96,13 @@ export class SequentialRuns {
       const differs = <T extends Reply | StoredState>(place: string, a?: T, b?: T): boolean => {
         if (a === undefined || b === undefined) return false;
         if (hasOtherSeed) this.likeness.learnConstants(place, a, b, i === 0);
-        if (this.likeness.compare(place, a, b)) return false;
-        this.likeness.learn(place, a, b, hasOtherSeed);
-        return !hasOtherSeed && this.likeness.compare(place, a, b) === undefined;
+        let differences = this.likeness.compare(place, a, b);
+        if (differences === undefined) {
+          this.likeness.learn(place, a, b, hasOtherSeed);
+          differences = this.likeness.compare(place, a, b);
+        }
+        this.likeness.learnStructure(place, a, differences);
+        return !hasOtherSeed && differences === undefined;
       };
       if (reply && differs(this.placeOf(node.labels.at(-1)!), node.reply, reply))
         throw this.notRepeated(node, `the last call ${replyText(node.reply!)}`, replyText(reply));

@@ -67,12 +67,20 @@ export function errorSnapshot(error: unknown): Data {
   return { type: error.constructor.name, message, code: snapshot(code) };
 }
 
+const collections = new WeakSet<readonly Data[]>();
+
+/** Whether a list holds the members of something without an order, such as a Set or a table. */
+export const isCollection = (list: readonly Data[]): boolean => collections.has(list);
+
+/** Makes a collection. */
 export function sorted(list: readonly Data[]): Data[] {
   const entries = list.map((data) => {
     const text = JSON.stringify(data);
     return { data, text: withoutMilliseconds(text) + text };
   });
-  return entries.sort((a, b) => (a.text < b.text ? -1 : 1)).map(({ data }) => data);
+  const members = entries.sort((a, b) => (a.text < b.text ? -1 : 1)).map(({ data }) => data);
+  collections.add(members);
+  return members;
 }
 
 /** The fields in which two states differ, and the rows that only one of them has. */

@@ -71,6 +71,7 @@ export class Transcript implements Provenance {
         data,
         threw,
         isId: typeof data !== 'object' && ownIds.includes(String(data)),
+        unorderedCounts: unorderedCountsOf(pauses.map(({ storeCall }) => storeCall)),
         steps: pauses.map(({ storeCall, statement }) => `${storeCall.method} ${statement}`),
         requests: describesRequests ? pauses.map(({ storeCall }) => requestOf(storeCall)) : [],
         results: describesRequests ? pauses.map(({ storeCall }) => resultOf(storeCall)) : [],
@@ -90,6 +91,22 @@ const resultOf = ({ method, args, result }: StoreCall): string =>
   /^(insert|create|append|push|log|audit|query\s*insert)/i.test(method + fingerprint(args[0]))
     ? fingerprint(result).replaceAll(/[1-9]\d*/g, '*')
     : fingerprint(result);
+
+function statementOf({ args: [query] }: StoreCall): string {
+  const { text = query } = Object(query) as { text?: unknown };
+  return typeof text === 'string' ? text : '';
+}
+
+/** SQL leaves the order of rows open unless it is asked for one. */
+function unorderedCountsOf(requests: readonly StoreCall[]): number[] {
+  const queries = requests.filter((each) => /\b(select|returning)\s/i.test(statementOf(each)));
+  if (queries.some((each) => /\border\s+by\b/i.test(statementOf(each)))) return [];
+  return queries.flatMap(({ result }) => {
+    const { value } = Object(result) as { value?: unknown };
+    const { rows = value } = Object(value) as { rows?: unknown };
+    return Array.isArray(rows) ? rows.length : [];
+  });
+}
 
 /** The ids in the result of a store call: serial columns, the field `id`, or the result of an insertion. */
 function idsFrom({ method, result, serialFields = [] }: StoreCall): string[] {

@@ -620,7 +620,7 @@ describe('overlapping calls', () => {
       const { gaps } = await searchWith(inbox, createInbox, {
         Deliver: async (db) => (await db.has()) || (void db.put(), true),
       });
-      expect(gaps).toContain('unawaited-store-call:Deliver');
+      expect(gaps).toContain('unscheduled-step:Deliver');
     });
 
     it.each([

@@ -87,7 +87,9 @@ describe("a store's callback", () => {
     };
     const twice = inTransaction(async (tx) => (await tx.add(), tx.add()));
     const { outcome } = await check(locking, twice);
-    expect(new Set(outcome)).toEqual(new Set(['ok', 'unscheduled-callback']));
+    expect(new Set(outcome)).toEqual(new Set(['unknown', 'unwrapped-handle']));
+    const atomic = await check(locking, twice, { wrap: { callbacks: false } });
+    expect(atomic.outcome).toEqual(['ok', 'unscheduled-step']);
     const declared = await check(locking, twice, { wrap: { callbacks: true } });
     expect(declared.failure!.kind).toBe('forbidden');
     expect((await check(unisolated, twice)).failure!.text).toContain('{ callbacks: false }');
@@ -103,11 +105,11 @@ describe("a store's callback", () => {
       }),
     });
     const { outcome } = await check(connect, (db) => () => db.run({ body: increment }));
-    expect(outcome).toContain('unscheduled-callback');
+    expect(outcome).toContain('unscheduled-step');
     const scanned = await check(connect, (db) => async () => {
       for await (const each of await db.scan()) await increment(each);
     });
-    expect(scanned.outcome).toContain('unscheduled-callback');
+    expect(scanned.outcome).toContain('unscheduled-step');
   });
 
   it.each<Body>([(tx) => void tx.add(), async (tx) => void tx.add()])(
@@ -122,9 +124,9 @@ describe("a store's callback", () => {
   );
 
   it.each([
-    [{ callbacks: false }, 'unscheduled-callback'],
-    [{ handles: false }, 'unscheduled-callback'],
-    [{ external: true }, 'unscheduled-callback'],
+    [{ callbacks: false }, 'unscheduled-step'],
+    [{ handles: false }, 'unscheduled-step'],
+    [{ external: true }, 'unscheduled-step'],
     [{ external: true, callbacks: true }, 'violation'],
   ])('with %j gives %s', { tags: 'full' }, async (wrap, expected) => {
     const { outcome } = await check(unisolated, inTransaction(increment), { wrap });

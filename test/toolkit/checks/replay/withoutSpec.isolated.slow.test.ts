@@ -283,6 +283,103 @@ describe('a value that only looks generated', () => {
   });
 });
 
+describe('a renaming', () => {
+  const byName = { ...noFaults, args: { Join: { by: ['ann', 'bob'] } } };
+  type Join = (s: Subject, args: { by: string }) => Promise<unknown>;
+  const push = (s: Subject, row: object) => s.other.get('a').then(() => s.direct.rows.push(row));
+  const rowsOnly = { observe: ({ direct }: Subject) => ({ rows: direct.rows }) };
+
+  it.each<[string, Join, string]>([
+    [
+      'may not give two rows one id',
+      async (s, { by }) => void (await push(s, { by, id: s.direct.rows.length })),
+      'violation',
+    ],
+    [
+      'may not give a caller the UUID of another row',
+      async (s, { by }) => {
+        const key = randomUUID();
+        const previous = s.direct.rows.length;
+        await push(s, { by, key });
+        await s.db.get('a');
+        const [first, second] = s.direct.rows.slice(previous) as { key: string }[];
+        return second === undefined ? key : (key === first!.key ? second : first!).key;
+      },
+      'violation',
+    ],
+  ])('%s', async (_, Join, verdict) => {
+    expect((await check({ Join }, { ...byName, ...rowsOnly })).verdict).toBe(verdict);
+  });
+
+  it.each([
+    ['may permute the serial ids of a Set', (rows: object[]) => new Set(rows), 'ok'],
+    ['may not put the serial ids of an array out of order', (rows: object[]) => rows, 'unknown'],
+  ])('%s', async (_, view, verdict) => {
+    const Join: Join = async (s, { by }) => {
+      await push(s, { by, id: await s.db.add('b', 1) });
+    };
+    const observe = ({ direct }: Subject) => ({ rows: view(direct.rows) });
+    expect((await check({ Join }, { ...byName, observe })).verdict).toBe(verdict);
+  });
+
+  it('leaves alone an id that is an argument', async () => {
+    // The first caller is told that it has won, but the second may write its own name first.
+    const Win = async ({ db }: Subject, { user }: { user: number }) => {
+      const isFirst = (await db.add('b', 1)) === 1;
+      await db.swap('winner', undefined, user);
+      return isFirst;
+    };
+    const observe = ({ direct }: Subject) => ({ winner: { id: direct.data['winner'] ?? null } });
+    const fields = { ...noFaults, observe, args: { Win: { user: [1, 2] } } };
+    expect((await check({ Win }, fields)).failure!.differences[0]!.variable).toBe('winner');
+  });
+
+  it('is in doubt where a field holds equal numbers anyway', async () => {
+    const Join: Join = async (s, { by }) => {
+      const [order, invoice] = [await s.db.add('b', 1), await s.other.add('b', 1)];
+      s.direct.rows.push({ by, type: 'order', id: order }, { by, type: 'invoice', id: invoice });
+    };
+    const { verdict, gaps } = await check({ Join }, { ...byName, ...rowsOnly }, { steps: 1000 });
+    expect(verdict).toBe('unknown');
+    expect(gaps).toContain('excused-difference');
+  });
+
+  describe('of a list in another order', () => {
+    const joining =
+      (row: (by: string) => object): Join =>
+      async (s, { by }) => {
+        const ticket = await s.db.add('b', 1);
+        await push(s, row(by));
+        return ticket;
+      };
+    const Join = joining((by) => ({ by }));
+
+    it.each([
+      [undefined, 'unknown'],
+      [['rows'], 'ok'],
+      [[], 'violation'],
+    ])('depends on `unordered: %j`', async (unordered, verdict) => {
+      const overlap = { faults: 0, unordered };
+      expect((await check({ Join }, { ...byName, overlap })).verdict).toBe(verdict);
+    });
+
+    it('passes for a Set', async () => {
+      const observe = ({ direct }: Subject) => ({ rows: new Set(direct.rows) });
+      const keyed = joining((by) => ({ a: randomUUID(), by }));
+      expect((await check({ Join: keyed }, { ...byName, observe })).verdict).toBe('ok');
+    });
+
+    it('passes if sequential runs differ in it too', async () => {
+      const keyed = joining((by) => ({ key: randomUUID(), by }));
+      const keyOf = (row: object) => (row as { key: string }).key;
+      const observe = ({ direct }: Subject) => ({
+        rows: direct.rows.toSorted((a, b) => keyOf(a).localeCompare(keyOf(b))),
+      });
+      expect((await check({ Join: keyed }, { ...byName, observe })).verdict).toBe('ok');
+    });
+  });
+});
+
 it('compares a result that has only getters', async () => {
   const Book = async ({ db }: Subject) => {
     const isFree = (await db.get('b')) === 0;
@@ -312,7 +409,7 @@ it('says that work behind a timer never ran', async () => {
     await s.db.add('b', 1);
     setTimeout(() => void racyAdd(s), 100);
   };
-  expect((await check({ Later }, noFaults, { steps: 20 })).gaps).toContain('pending-timer');
+  expect((await check({ Later }, noFaults, { steps: 20 })).gaps).toContain('unfired-timers');
 });
 
 it.each([

@@ -103,7 +103,7 @@ export function describeAccidents(
     it('migrates the scratch database in a child process', async () => {
       const schema = "() => spawnSync(process.execPath, ['migrate.mjs'])";
       expect(await runApplication(server(), parent(), { client, schema })).toEqual({
-        exitCode: 0,
+        exitCode: 4,
         all: expect.stringContaining('unguarded-connection'),
       });
     });

@@ -187,7 +187,7 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
     const before = await read();
     for (const schema of [text, (pool: pg.Pool) => pool.query(text)]) {
       const gap = await inInstance(scratchDatabase({ url, schema }), (_pool, _runtime, subject) =>
-        Promise.resolve(subject.storeUse!.gaps.get('kept-role')),
+        Promise.resolve(subject.storeUse!.gaps.get('kept-role')?.text),
       );
       expect(gap).toContain(name);
     }

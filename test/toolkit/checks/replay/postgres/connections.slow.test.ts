@@ -251,7 +251,7 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
       const atImport = `await send('CREATE TABLE IF NOT EXISTS notes (n int)'); await ${insert}`;
       const second = client.replace('DATABASE_URL', "DATABASE_URL, { database: 'audit' }");
       expect(await runApplication(server(), cwd, { client: second, atImport, action })).toEqual({
-        exitCode: 0,
+        exitCode: 4,
         all: expect.stringContaining('unguarded-connection'),
       });
       expect(await runApplication(server(), cwd, { client, atImport, action })).toEqual({

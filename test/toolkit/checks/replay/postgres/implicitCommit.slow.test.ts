@@ -43,11 +43,10 @@ async function race(sql: string, faults = 0): Promise<ReplayReport> {
 describe.skipIf(!hasPostgres)(`two calls of one query ${needsPostgres}`, () => {
   // `npm run bench -- statementRaces` confirms these verdicts without Bisim.
   it.each(statements)('$name: safe is $isSafe', { tags: 'full' }, async ({ sql, isSafe }) => {
-    const { verdict, failures, gaps } = await race(sql);
+    const { verdict, failures, schedules } = await race(sql);
     expect(failures.map(({ kind }) => kind)).toEqual(isSafe ? [] : ['forbidden']);
     expect(verdict === 'ok').toBe(isSafe);
-    expect(gaps!.map(({ id }) => id)).not.toContain('unscheduled-waiters');
-    if (isSafe) expect(gaps!.find(({ id }) => id === 'unsplit-statements')?.accepted).toBeDefined();
+    expect(schedules?.hasStoreRace).toBeUndefined();
   });
 
   it.each([
@@ -195,7 +194,8 @@ describe.skipIf(!hasPostgres)(`a query that stops at its commit ${needsPostgres}
     inInstance(database, async (pool, _runtime, subject) => {
       atEachCommit(subject, () => undefined);
       await pool.query(text);
-      expect(subject.storeUse!.gaps.has('unscheduled-commit')).toBe(isReported);
+      const ids = [...subject.storeUse!.gaps.values()].map(({ id }) => id);
+      expect(ids.includes('unscheduled-step')).toBe(isReported);
     }),
   );
 

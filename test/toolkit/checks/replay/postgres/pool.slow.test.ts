@@ -238,7 +238,7 @@ function describePool(isPglite: boolean): () => ScratchDatabase {
   it('reports what its dump ignores', () =>
     inInstance(database, async (pool, _, { storeUse }) => {
       await pool.dump();
-      expect(storeUse!.gaps.get('ignored-data')).toContain('items.secret');
+      expect(storeUse!.gaps.get('ignored-data')?.text).toContain('items.secret');
     }));
 
   return () => database;

@@ -63,10 +63,8 @@ describe.skipIf(!hasPostgres)(`locks ${needsPostgres}`, () => {
       for (const waiters of [1, 2]) {
         void write(pool, 'x', 2);
         await runtime.advance(1);
-        expect([subject.hasStoreRace, subject.storeUse!.gaps.size]).toEqual([
-          waiters > 1,
-          waiters - 1,
-        ]);
+        expect(subject.hasStoreRace).toBe(waiters > 1);
+        expect(subject.storeUse!.hasStoreRace).toBe(waiters > 1);
       }
     }));
 

@@ -305,7 +305,7 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     it('may be read by a timer, which is a gap', async () => {
       const client = await connected();
       const { report } = await replay({ inAction: byTimer(() => client.query('TABLE notes')) });
-      expect(report.verdict).toBe('ok');
+      expect(report.verdict).toBe('unknown');
       expect(report.gaps!.map(({ id }) => id)).toContain('unguarded-connection');
     });
 

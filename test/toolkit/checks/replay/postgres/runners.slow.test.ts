@@ -338,7 +338,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
       'main.js': `import { replayBinding } from 'bisim'; import { child } from './children.js';
         for (const name of 'abcd') {
           const { report } = await replayBinding((await import('./' + name + 'Races.js')).races, { steps: 10 });
-          console.log(report.gaps.find(({ id }) => id === 'unguarded-child')?.text ?? 'none');
+          console.log(report.gaps.find(({ id }) => id === 'unguarded-connection')?.text ?? 'none');
         }
         child.kill();`,
     });
@@ -394,7 +394,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
       ),
       'main.js': `import { replayBinding } from 'bisim'; import { races } from './aRaces.js';
         const { report } = await replayBinding(races, { steps: 10 });
-        console.log(report.gaps.find(({ id }) => id === 'unguarded-child').text, process.env.DATABASE_URL);`,
+        console.log(report.gaps.find(({ id }) => id === 'unguarded-connection').text, process.env.DATABASE_URL);`,
     });
     const { stdout } = await node(cwd, ['main.js']);
     expect(stdout).toMatch(/a\.js:5 starts a thread/);
@@ -412,7 +412,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
         const { report } = await replayBinding(races, { steps: 10 });
         console.log(report.gaps.map(({ id }) => id).filter((id) => id.startsWith('unguarded')).join());`,
     });
-    expect((await node(cwd, ['main.js'])).all).toBe('unguarded-child');
+    expect((await node(cwd, ['main.js'])).all).toBe('unguarded-connection');
   });
 
   it('gives no gap to a value for the child of another that has no database', async () => {
