@@ -3,9 +3,9 @@
  * race is like `{ id: 1, at: '…10:00:00Z' }` from a sequential run, if the store issued both ids.
  *
  * A place is a path without indexes, such as `orders[].id`. `compare` finds the places that differ,
- * and `review` then demands that those differences are a one-to-one renaming.
+ * and renaming.ts then demands that those differences are a one-to-one renaming.
  */
-import { occurrencesIn, repeatsOf, type Leaf, type Occurrence, type Use } from './repeats.ts';
+import { occurrencesIn, type Leaf, type Occurrence } from './occurrences.ts';
 import { isCollection, isList, sorted, type Data } from './snapshot.ts';
 
 /** What a run generated. */
@@ -35,12 +35,6 @@ export interface Difference {
   readonly kind: 'value' | 'order' | 'repeats';
 }
 
-export interface Review {
-  readonly tolerated: readonly Difference[];
-  /** The differences that are harmless in some programs, and a race in others. */
-  readonly doubts: readonly Difference[];
-}
-
 /** The data of two runs at one place. */
 export type Pair = readonly [place: string, a: DataSample, b: DataSample];
 
@@ -49,8 +43,8 @@ const timestamp = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?
 /** A number after `#` is the name that an adapter gave to an id, and must match. */
 const token = new RegExp(`(${uuid.source}|${timestamp.source}|#?\\d+)`, 'i');
 const generated = new RegExp(`${uuid.source}|${timestamp.source}|\\b1[6-9]\\d{11}\\b`, 'gi');
-const uuids = new RegExp(uuid.source, 'gi');
-const timeLike = new RegExp(`${timestamp.source}|(?<!\\d)\\d{10}(?:\\d{3})?(?!\\d)`);
+export const uuids: RegExp = new RegExp(uuid.source, 'gi');
+export const timeLike: RegExp = new RegExp(`${timestamp.source}|(?<!\\d)\\d{10}(?:\\d{3})?(?!\\d)`);
 const idPlace = /(?:[._](?:id|ID)|[a-z]I[dD])s?(?:\[\])?$/;
 const timePlace = /(?:_at|At|[tT]ime|[tT]imestamp|exp|iat|[uU]ntil)$/;
 const clockToleranceMs = 1_000;
@@ -93,14 +87,8 @@ export class Likeness {
   private readonly holdsArguments = new Map<string, boolean>();
   private readonly argumentNumbers: ReadonlySet<string>;
 
-  /**
-   * `argumentText` holds the arguments of all calls. A UUID among them is not generated.
-   * `unordered` names the arrays whose order the binding has declared to be meaningless.
-   */
-  constructor(
-    private readonly argumentText: string,
-    private readonly unordered: readonly string[] | undefined,
-  ) {
+  /** `argumentText` holds the arguments of all calls. A UUID among them is not generated. */
+  constructor(private readonly argumentText: string) {
     this.argumentNumbers = new Set(argumentText.match(/\d+/g));
   }
 
@@ -109,51 +97,6 @@ export class Likeness {
     if (a.data === b.data) return [];
     if (a.isId === true && b.isId === true) return [{ place, kind: 'value' }];
     return this.match(place, a.data, b.data, a, b);
-  }
-
-  /**
-   * Judges the differences that `compare` has found in some pairs. Generated values may differ
-   * between runs, but not in which of them are equal: two rows with one id, or two keys for one
-   * account, are the result of a race. Returns undefined for such a result.
-   */
-  review(pairs: readonly Pair[], differences: readonly Difference[]): Review | undefined {
-    if (differences.length === 0) return { tolerated: [], doubts: [] };
-    const named = differences.map(({ place, kind }) => ({ place: placeName(place), kind }));
-    const renamed = new Set(named.flatMap(({ place, kind }) => (kind === 'value' ? place : [])));
-    const sides = ([1, 2] as const).map((side) =>
-      pairs.flatMap((pair, i) =>
-        occurrencesIn(pair[0], pair[side].data).flatMap((each) => this.usesAt(each, i, renamed)),
-      ),
-    );
-    const differ = (
-      isCounted: (use: Use) => boolean,
-      isOrdered = (_place: string) => false,
-    ): boolean => {
-      const [ours, theirs] = sides.map((uses) => repeatsOf(uses.filter(isCounted), isOrdered));
-      return ours !== theirs;
-    };
-    // The numbers in a log or an outbox may be ids of several tables, and be equal by chance.
-    const isMixed = ({ kind, value }: Use): boolean =>
-      this.repeatingPlaces.has(kind) && /^\d+$/.test(value);
-    const isCertain = (use: Use): boolean => !isMixed(use);
-    if (differ(isCertain)) return undefined;
-    const mixed = [...renamed].filter((place) => differ((use) => use.kind === place));
-    // Rows that differ only in generated values show their order by where else those occur.
-    const arrays = new Set(sides[0]!.flatMap(({ indexes }) => indexes.map(([place]) => place)));
-    const moved = [...arrays].filter((array) => differ(isCertain, (place) => place === array));
-    const orders = [
-      ...named.filter(({ kind }) => kind === 'order'),
-      ...moved.map((place): Difference => ({ place, kind: 'order' })),
-    ];
-    const doubted = orders.filter(({ place }) => !this.isUnordered(place));
-    if (doubted.length > 0 && this.unordered !== undefined) return undefined;
-    return {
-      tolerated: [
-        ...named.filter(({ kind }) => kind === 'value'),
-        ...orders.filter(({ place }) => this.isUnordered(place)),
-      ],
-      doubts: [...doubted, ...mixed.map((place): Difference => ({ place, kind: 'repeats' }))],
-    };
   }
 
   /** Equal for data that differ only in timestamps and random values. */
@@ -226,33 +169,22 @@ export class Likeness {
     }
   }
 
-  private isUnordered(name: string): boolean {
-    return this.shuffledPlaces.has(name) || this.unordered?.includes(name) === true;
+  /** Whether the order of the array with this name is known to be arbitrary. */
+  isShuffled(name: string): boolean {
+    return this.shuffledPlaces.has(name);
   }
 
-  /** The generated values in a leaf of the pair with this `index`. */
-  private usesAt(occurrence: Occurrence, index: number, renamed: ReadonlySet<string>): Use[] {
-    const { place, value, fields } = occurrence;
-    if (value === null || this.randomPlaces.get(place) === 'any') return [];
-    const text = String(value);
-    const name = placeName(place);
-    const isWhole = !timeLike.test(text) && (this.isRandom(place, text) || renamed.has(name));
-    const found = text.match(uuids) ?? [];
-    if (!isWhole && found.length === 0) return [];
-    // Anything with a digit may itself have been renamed.
-    const words = fields
-      .filter(([at, field]) => !/\d/.test(String(field)) && !this.randomPlaces.has(at))
-      .map(([, field]) => field);
-    const surroundings = JSON.stringify([index, name.replaceAll(/\d+/g, '*'), words]);
-    const indexes = occurrence.indexes.map(([at, i]) => [placeName(at), i] as const);
-    // A number is unique only within its table, whereas a random value is so everywhere.
-    if (found.length > 0)
-      return found.map((id) => ({ kind: '', value: id, surroundings, indexes }));
-    return [{ kind: this.isRandom(place, text) ? '' : name, value: text, surroundings, indexes }];
+  /** Whether sequential runs have equal values at the place with this name. */
+  isRepeating(name: string): boolean {
+    return this.repeatingPlaces.has(name);
+  }
+
+  randomnessAt(place: string): 'tokens' | 'any' | undefined {
+    return this.randomPlaces.get(place);
   }
 
   /** A call that returns a token or "sold out" has only one random result. */
-  private isRandom(place: string, text: string): boolean {
+  isRandom(place: string, text: string): boolean {
     const kind = this.randomPlaces.get(place);
     if (kind !== 'tokens') return kind === 'any';
     // A token whose length varies may be shorter than those that were seen.
@@ -307,9 +239,7 @@ export class Likeness {
       if (at >= 0) unmatched.splice(at, 1);
       return matches[at];
     });
-    if (tolerated === undefined || isCollection(xs)) return tolerated;
-    const isState = listPlace.startsWith('.');
-    return isState && isTable(xs, a.run) && isTable(ys, b.run) ? tolerated : [...tolerated, order];
+    return tolerated === undefined || isCollection(xs) ? tolerated : [...tolerated, order];
   }
 
   /** Whether the numbers of some field rise or fall along the sequential array `ys`, but not along `xs`. */
@@ -371,17 +301,11 @@ function timeOf(place: string, text: string, run: Provenance): number {
 }
 
 /** 1 if these are rising serial numbers, -1 if they are falling ones, and otherwise 0. */
-function directionOf(values: readonly unknown[]): number {
+export function directionOf(values: readonly unknown[]): number {
   // Longer numbers may be times, which need not follow the order of a list.
   if (!values.every((value) => /^\d{1,9}$/.test(String(value)))) return 0;
   const signs = values.slice(1).map((value, i) => Math.sign(Number(value) - Number(values[i])));
   return signs.every((sign) => sign === signs[0]) ? (signs[0] ?? 0) : 0;
-}
-
-/** A store in memory may keep a table as an array, in the order of the ids that it has returned. */
-function isTable(rows: readonly Data[], { ids }: Provenance): boolean {
-  const rowIds = rows.map((row) => String(Reflect.get(Object(row), 'id')));
-  return directionOf(rowIds) === 1 && rowIds.every((id) => ids.has(id));
 }
 
 const valueAt = (place: string, text: string): string => `${place}\0${text}`;

@@ -7,7 +7,8 @@
  */
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import type { SchedulePolicy } from '../schedules/policy.ts';
-import { all, type Difference, type Likeness, type Pair, type Review } from './likeness.ts';
+import { all, type Difference, type Likeness, type Pair } from './likeness.ts';
+import { reviewDifferences, type Review } from './renaming.ts';
 import type { SequenceNode, SequentialRuns } from './sequentialRuns.ts';
 import type { Segment, Transcript } from './transcript.ts';
 
@@ -36,6 +37,8 @@ export interface OrderContext {
   readonly runs: SequentialRuns;
   readonly likeness: Likeness;
   readonly policy: Pick<SchedulePolicy<unknown>, 'actionOf' | 'isExpected' | 'mayBeStale'>;
+  /** The binding's `overlap.unordered`. */
+  readonly unordered: readonly string[] | undefined;
   /** Compares only the states, and whether each call threw or returned `false`. */
   readonly ignoresValues?: boolean;
   /** A match may have doubts. */
@@ -117,12 +120,12 @@ export class MatchingRunSearch {
 
   /** Compares the replies of these orders together, and with them the state after the last one. */
   private review(orders: readonly Order[], includesState = true): Review | undefined {
-    const { likeness, admitsDoubts } = this.context;
+    const { likeness, unordered, admitsDoubts } = this.context;
     const { segment, to } = orders.at(-1)!;
     const pairs = orders.flatMap((order) => this.valuePairsOf(order));
     if (includesState && segment.state !== undefined) pairs.push(['', segment.state, to.state!]);
     const differences = all(pairs, (pair) => likeness.compare(...pair));
-    const review = differences && likeness.review(pairs, differences);
+    const review = differences && reviewDifferences(likeness, pairs, differences, unordered);
     return admitsDoubts === true || review?.doubts.length === 0 ? review : undefined;
   }
 
