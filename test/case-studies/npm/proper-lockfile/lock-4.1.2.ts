@@ -29,7 +29,7 @@ export const lock: RunningBinding<Subject> = {
       fs.mkdirSync(lockfilePath);
       fs.utimesSync(lockfilePath, 0, 0);
     }
-    // `interleave` wraps methods that return promises, and the library expects callbacks.
+    // Each operation is synchronous, so that it is one step. The library expects callbacks.
     const { mkdir, rmdir, stat, utimes } = runtime.interleave({
       mkdir: async (path: string) => fs.mkdirSync(path),
       rmdir: async (path: string) => fs.rmdirSync(path),

@@ -168,12 +168,12 @@ describe('the baseline', { timeout: 60_000 }, () => {
     const gaps = { strict: true } as const;
     const { bisim, verify, read, write, edit } = project({ races: [good], gaps });
     const replay = async (file: string) => (await bisim('replay', file, '--steps', '300')).exitCode;
-    edit('good.ts', observe, '');
+    edit('good.ts', '=> buy(store)', '=> (setTimeout(() => {}, 60_000), buy(store))');
     write('other.ts', read('good.ts'));
     expect((await verify()).verdict).toBe('unknown');
 
     await verify('--baseline');
-    const entries = [{ id: 'unobserved-store', subject: 'good' }];
+    const entries = [{ id: 'unfired-timers', subject: 'good' }];
     expect(JSON.parse(read('bisim.baseline.json'))).toMatchObject({ gaps: entries });
     expect(await verify()).toMatchObject({ verdict: 'ok', baseline: { carried: 1, stale: [] } });
     expect(await replay('good.ts')).toBe(0);
