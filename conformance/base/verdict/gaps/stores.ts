@@ -11,7 +11,7 @@ export const storeGaps = {
   'unwrapped-handle': {
     class: 'blocking',
     meaning: 'The code failed, but the cause may be the wrapper of its store, or a weak fake.',
-    why: 'If it is neither, the failure is a bug in the code.',
+    why: 'The failure that was set aside may be a bug in the code.',
     next: 'If no such object leads to the store, write `runtime.interleave(store, { handles: false })` in the binding.',
     details:
       '`runtime.interleave` also wraps callbacks, and the objects that a store returns, such as ' +
