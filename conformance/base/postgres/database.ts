@@ -83,9 +83,9 @@ export class Database {
     await this.tables.reset(this.backend.monitor.query);
     if (this.keptRoles.length > 0)
       host.noteGap({
-id: 'kept-role',
-text: `the schema's changes of these roles were skipped, since they may be in real use, so the code may have had other rights or settings: ${this.keptRoles.join(', ')}`,
-});
+        id: 'kept-role',
+        text: `the schema's changes of these roles were skipped, since they may be in real use, so the code may have had other rights or settings: ${this.keptRoles.join(', ')}`,
+      });
     const sessions = this.backend.createSessions(host);
     return new Loan(host, this.check, sessions, this.tables, this.ignore, () => {
       this.#vacated = sessions.stop();
@@ -140,7 +140,8 @@ export class Loan implements AttachedStore, PoolTarget {
     this.#fixBaseline();
     const [contents, baseline] = await Promise.all([this.tables.read(this.#query), this.#baseline]);
     const { host, ignore } = this;
-    if (ignore.length > 0) host.noteGap({ id: 'ignored-data', text: `not compared: ${ignore.join(', ')}` });
+    if (ignore.length > 0)
+      host.noteGap({ id: 'ignored-data', text: `not compared: ${ignore.join(', ')}` });
     return canonicalDump(contents, { baseline, generatedIds: host.generatedIds, ignore, listedBy });
   }
 

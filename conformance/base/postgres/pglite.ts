@@ -74,9 +74,9 @@ class PgliteSessions extends Sessions {
   ) {
     super(host);
     host.noteGap({
-id: 'single-connection',
-text: 'without a server, the code ran on PGlite: one transaction at a time, and by default as a superuser, who bypasses row security',
-});
+      id: 'single-connection',
+      text: 'without a server, the code ran on PGlite: one transaction at a time, and by default as a superuser, who bypasses row security',
+    });
   }
 
   override async stop(): Promise<void> {

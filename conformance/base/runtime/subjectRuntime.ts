@@ -100,7 +100,10 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
       interleave: (target, options) => {
         this.hasExternalStore ||= options?.external === true;
         if (Object(Reflect.get(target, 'config')).serviceId === 'DynamoDB')
-          this.noteGap({ id: 'store-choices-off', text: 'no stale reads, conflicts or SDK retries were tried' });
+          this.noteGap({
+            id: 'store-choices-off',
+            text: 'no stale reads, conflicts or SDK retries were tried',
+          });
         return interleave(this, target, options);
       },
       network: <Body>(faults?: NetworkFaults) => new MemoryNetwork<Body>(this, faults),

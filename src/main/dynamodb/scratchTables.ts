@@ -61,9 +61,14 @@ function attachSession(host: StoreHost, api: ScratchApi, settings: Settings): Se
   const session = new Session(host, api, settings);
   sessions.set(host, session);
   host.attach(session);
-  if (ignore.length > 0) host.noteGap({ id: 'ignored-data', text: `not compared: ${ignore.join(', ')}` });
+  if (ignore.length > 0)
+    host.noteGap({ id: 'ignored-data', text: `not compared: ${ignore.join(', ')}` });
   const untried = `not simulated: ${[...without, ...neverTried].join('; ')}`;
-  host.noteGap({ id: 'store-choices-off', text: untried, accepted: 'a limit of Bisim, or listed in `without`' });
+  host.noteGap({
+    id: 'store-choices-off',
+    text: untried,
+    accepted: 'a limit of Bisim, or listed in `without`',
+  });
   return session;
 }
 

@@ -105,7 +105,8 @@ export class LoadedCode {
 
   /** `host` is the instance that uses the child, if any. */
   noteUnconfined(text: string, host = this.#latest): void {
-    const next = 'Give the binding by its path instead of importing it. Bisim then guards its imports too.';
+    const next =
+      'Give the binding by its path instead of importing it. Bisim then guards its imports too.';
     host?.noteGap({ id: 'unguarded-connection', text, next });
   }
 

@@ -73,7 +73,9 @@ export async function specFreeResult<S>(
   );
   for (const [name, { leavesTimer }] of policy.observed.traitsByAction)
     if (leavesTimer && !hasClock)
-      gaps.push(gap('unfired-timers', `${name} sets a timer that never fired`, { name, next: timerAdvice }));
+      gaps.push(
+        gap('unfired-timers', `${name} sets a timer that never fired`, { name, next: timerAdvice }),
+      );
   gaps.push(...result.gaps);
   return {
     ...rest,
