@@ -106,26 +106,26 @@ describe('unprocessed items in several rounds', () => {
       (db) => drops(db).then(() => Touch(db)),
       { observe },
     ],
-    ['parks the rest in an item', 'ok but unprocessed-rounds', parks(Touch), {}],
+    ['parks the rest in an item', 'unknown but unprocessed-rounds', parks(Touch), {}],
     [
       'parks the rest in memory',
-      'ok but unprocessed-rounds',
+      'unknown but unprocessed-rounds',
       parks((db) => parked.add(db)),
       { observe },
     ],
-    ['parks the rest in a timer', 'ok but unprocessed-rounds', parks(retryLater), {}],
+    ['parks the rest in a timer', 'unknown but unprocessed-rounds', parks(retryLater), {}],
     ['meets no unprocessed items', 'ok', drops, { without: ['unprocessed-items'] }],
     ['has no bound', 'ok', (db) => clear(db, Infinity), {}],
-    ['throws', 'ok but unprocessed-rounds', throws, {}],
+    ['throws', 'unknown but unprocessed-rounds', throws, {}],
     ['throws as declared', 'ok', throws, { overlap: { errors: ['throttled'] } }],
-    ['returns what is left', 'ok but unprocessed-rounds', (db) => clear(db, 3), {}],
+    ['returns what is left', 'unknown but unprocessed-rounds', (db) => clear(db, 3), {}],
   ])('a writer that %s: %s', { tags: 'full' }, async (_, expected, Clear, options) => {
     expect(await outcome({ Clear }, options)).toBe(expected);
   });
 
   it.each([
     ['hides', 'violation'],
-    ['returns', 'ok but unprocessed-rounds'],
+    ['returns', 'unknown but unprocessed-rounds'],
   ])('a reader that %s the keys that are left: %s', async (mode, expected) => {
     const Load: Action = async (db) => {
       const found: Item[] = [];
@@ -158,7 +158,7 @@ describe('a short page under Limit', () => {
   it.each<[string, Options, string]>([
     ['length', { mustSurvive }, 'violation'],
     ['cursor', { mustSurvive }, 'ok'],
-    ['length', {}, 'ok but short-pages-under-limit'],
+    ['length', {}, 'unknown but short-pages-under-limit'],
     ['length', { without: ['short-pages'] }, 'ok'],
   ])(
     'a loop that ends by the %s, with %j: %s',
@@ -227,7 +227,7 @@ describe('a request that lands after its retry', () => {
   it.each<[string, Options, string, Record<string, Action>]>([
     ['its own call', {}, 'violation', oneCall(blindly)],
     ['its own call', { without: ['lost-replies'] }, 'ok', oneCall(blindly)],
-    ['another call', {}, 'ok but late-requests', twoCalls(blindly)],
+    ['another call', {}, 'unknown but late-requests', twoCalls(blindly)],
     ['another call', { mustSurvive }, 'violation', twoCalls(blindly)],
     ['nothing', { mustSurvive }, 'ok', { ...oneCall(ifNewer), ...twoCalls(ifNewer) }],
   ])('and can undo %s, with %j: %s', { tags: 'full' }, async (_, options, expected, actions) => {
@@ -284,7 +284,7 @@ describe('the time of requests', () => {
   });
 
   it.each<[Options, string]>([
-    [{}, 'ok but request-time'],
+    [{}, 'unknown but request-time'],
     [{ requestMs: 1 }, 'violation'],
   ])('shows in a returned duration, with %j: %s', { tags: 'full' }, async (options, expected) => {
     const Measure: Action = async (db) => {

@@ -109,6 +109,21 @@ describe('the calls after a fault', () => {
     for (const Set of [guarded, locked]) expect(await outcomeOf(Set)).toBe('undeclared-fault');
   });
 
+  it('are excused if the binding lacks the lost result of another action', async () => {
+    const lock = modelOf(
+      { on: false },
+      { Set: (s) => !s.on && { on: true }, Clear: (s) => s.on && { on: false } },
+    );
+    const actions: Actions = {
+      Set: async (s) => (await set(s)) && (s.memory.hasToken = true),
+      Clear: ({ db, memory }) => memory.hasToken === true && db.write({ on: false }, { on: true }),
+    };
+    const { gaps } = await search(lock, actions, { steps: 100, overlap: { caller: [] } });
+    expect(gaps.filter(({ id }) => id.endsWith('-fault'))).toMatchObject([
+      { id: 'excused-after-fault' },
+    ]);
+  });
+
   describe('on a lock in the store', () => {
     const lock = async ({ db, table }: Subject, leaseMs: number) => {
       const until = (table.row.until ??= 0);
