@@ -96,6 +96,8 @@ describe('unprocessed items in several rounds', () => {
     };
   const parked = new WeakSet<Db>();
   const observe = (db: Db) => ({ isParked: parked.has(db) });
+  const declared = { overlap: { errors: ['throttled'] } };
+  const retried = { gaps: { strict: false, accept: { 'completed-by-retry': 'callers retry' } } };
   const retryLater = (db: Db) => setTimeout(() => void clear(db, Infinity), 60_000);
 
   it.each<[string, string, Action, Options]>([
@@ -117,7 +119,8 @@ describe('unprocessed items in several rounds', () => {
     ['meets no unprocessed items', 'ok', drops, { without: ['unprocessed-items'] }],
     ['has no bound', 'ok', (db) => clear(db, Infinity), {}],
     ['throws', 'unknown but unprocessed-rounds', throws, {}],
-    ['throws as declared', 'ok', throws, { overlap: { errors: ['throttled'] } }],
+    ['throws as declared, half done', 'unknown', throws, declared],
+    ['throws as declared, and is retried', 'ok', throws, { ...declared, run: retried }],
     ['returns what is left', 'unknown but unprocessed-rounds', (db) => clear(db, 3), {}],
   ])('a writer that %s: %s', { tags: 'full' }, async (_, expected, Clear, options) => {
     expect(await outcome({ Clear }, options)).toBe(expected);

@@ -6,6 +6,7 @@ import { Shop, shopTable, usersTable } from './shop.ts';
 export const tables = scratchTables({
   tables: [usersTable, shopTable],
   items: { shop: [{ pk: 'stock', sk: 'tea', units: 2 }] },
+  without: ['short-pages-under-limit'], // Ten users always fit in a page.
 });
 const names = { name: ['ann', 'bob'] };
 
