@@ -171,7 +171,9 @@ describe.skipIf(!hasJava)('goals', () => {
       'Returned',
     ]);
     expect(missed, output).toEqual([]);
-    const gaps = report.gaps?.filter(({ id }) => id === 'goal-on-hidden-variable');
+    const gaps = report.gaps?.filter(
+      ({ id, name }) => id === 'property-unchecked-for-code' && name === 'Returned',
+    );
     expect(gaps?.map(({ text }) => text)).toEqual([
       'the goal Returned reads a hidden variable, which was not compared with the code',
     ]);

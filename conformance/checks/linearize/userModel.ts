@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Model } from './model.ts';
+import { onlyExport } from '../../base/userCode/onlyExport.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { isModelFile } from './checkFiles.ts';
 import { modelMethods } from './models/compileModel.ts';
@@ -30,6 +31,10 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
   }
   const { loadModule } = await import('../../base/userCode/loadModule.ts');
   const exported = await loadModule(path);
+  const models = Object.entries(exported).filter(
+    ([key, value]) => ['model', 'default'].includes(key) && validateModel(value) === undefined,
+  );
+  onlyExport(path, 'model', models);
   const model = exported['model'] ?? exported['default'];
   const problem = model === undefined ? 'exports no model' : validateModel(model);
   if (problem === undefined) return model as Model;

@@ -288,16 +288,12 @@ export async function engineAgrees(request: ExplorationRequest): Promise<boolean
     : secondOpinion?.status === 'agreed';
 }
 
-/** Checks the model of a binding. `maySkip` says that the caller passes if there is no graph. */
-export async function exploreFiles(
-  files: SpecFiles,
-  options: GraphSettings,
-  maySkip = false,
-): Promise<Exploration> {
+/** Checks the model of a binding. Java is downloaded unless a recorded graph can stand in. */
+export async function exploreFiles(files: SpecFiles, options: GraphSettings): Promise<Exploration> {
   let recorded: Exploration | undefined;
   const needsJava = async (): Promise<boolean> => {
     recorded = await loadRecordedExploration(files);
-    return recorded.isStale === true || (recorded.facts === undefined && !maySkip);
+    return recorded.isStale === true || recorded.facts === undefined;
   };
   if ((await findTlcIfAvailable(options.jar, options.signal, needsJava)) === undefined)
     return recorded!;
@@ -320,15 +316,17 @@ function secondOpinionWarnings({ search, secondOpinion, findings }: ModelResult)
   return secondOpinion.compared === 'counts' ? [caveat('warning', text, 'graph-counted')] : [];
 }
 
+export function noJavaError({ name }: SpecFiles, reason: string | undefined): EnvironmentError {
+  const advice =
+    'Install Java 11 or newer (bisim doctor), or record the graph where there is Java.';
+  return new EnvironmentError('no-java', `${name}: ${reason}`, advice);
+}
+
 /** Like `exploreFiles`, but throws unless the model passes. */
 export async function modelGraph(files: SpecFiles, options: GraphSettings): Promise<ModelGraph> {
   const exploration = await exploreFiles(files, options);
   const { facts, missing, source, key, cached, secondOpinion, findings } = exploration;
-  if (facts === undefined || source === 'none') {
-    const advice =
-      'Install Java 11 or newer (bisim doctor), or record the graph where there is Java.';
-    throw new EnvironmentError('no-java', `${files.name}: ${missing}`, advice);
-  }
+  if (facts === undefined || source === 'none') throw noJavaError(files, missing);
   const graph = await exploration.graph();
   if (graph !== undefined) return { graph, facts, key, source, cached, secondOpinion, findings };
   const advice =

@@ -132,7 +132,7 @@ async function searchedGraph(
   files: SpecFiles,
   settings: GraphSettings,
 ): Promise<StateGraph | undefined> {
-  const exploration = await exploreFiles(files, settings, true);
+  const exploration = await exploreFiles(files, settings);
   return exploration.facts?.verdict === 'ok' ? exploration.graph() : undefined;
 }
 

@@ -14,6 +14,7 @@ import { shellWord } from '../../base/text/shellWord.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import { adapterOf } from './adapter/adapterDriver.ts';
 import { specFreeSubject } from '../../results/replay/specFreeSubject.ts';
+import { withChecksum } from './checksum.ts';
 import { replayWarning } from './findings.ts';
 import { scheduleExtension } from './schedules/savedSchedule.ts';
 import { type ReplayRun, replayVerdict } from './replay.ts';
@@ -227,6 +228,6 @@ export function saveTrace(
   const name = bindingName.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
   const path = join(folder, `${name}-${hashParts([trace]).slice(0, 12)}${extension}`);
   makeFolder(folder);
-  writeAtomicallySync(path, trace);
+  writeAtomicallySync(path, withChecksum(trace));
   return path;
 }

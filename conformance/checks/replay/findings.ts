@@ -2,21 +2,21 @@
  * Derives the claims and gaps of a replay from its merged result. The claims are the binding, each
  * action of the spec, each goal and each negative control. Their subject is the model's name.
  */
-import { unknownSettings } from '../../project/binding/fields.ts';
 import { limitText, scheduleBoundsText } from '../../results/replay/scheduleCoverage.ts';
 import { gap, mergeFindings, withSubject } from '../../base/verdict/findings.ts';
 import type { Claim, Findings, Gap, ClaimScope } from '../../base/verdict/findings.ts';
-import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
 import { unnamedAction } from '../../results/replay/failure.ts';
+import { replayGaps } from '../../base/verdict/gaps/replay.ts';
+import { actionGaps, cutTraceId, shardReason, type ActionCount } from './actionGaps.ts';
 import { gapsBehindFailures, gapsBehindWaivers } from './distinct/behindFailures.ts';
 import { capabilitiesOf, type CodeBinding } from './driver.ts';
 import { unreachedGoalAdvice, unreachedGoalsReason } from './goals.ts';
-import { longerRunAdvice, type Advice } from './longerRunAdvice.ts';
+import type { Advice } from './longerRunAdvice.ts';
 import type { Comparison } from './replay.ts';
 import { controlVariables } from './rows.ts';
 import { conductGaps } from './running/conduct.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
-import { appliedWaivers, waivedReason, waiverGap } from './waivers/waiverGaps.ts';
+import { appliedWaivers, waiverGap } from './waivers/waiverGaps.ts';
 import { quoting, type Problem } from '../../results/problem.ts';
 import { ampleStepsFor, moreStepsAdvice } from '../../base/verdict/gaps/schedules.ts';
 
@@ -36,9 +36,6 @@ export interface FindingsRequest {
 export function bindingGaps(binding: CodeBinding): Gap[] {
   const { name, hidden = [], ignored = [] } = binding;
   return [
-    ...unknownSettings(binding).map(({ field, text }) =>
-      gap('unknown-setting', text, { name: field }),
-    ),
     ...ignored.map((action) =>
       gap('ignored-action', `${action}: ignored by the binding ${name}`, { name: action }),
     ),
@@ -178,14 +175,6 @@ function scopeOf(run: Comparison, { settings, shard, isConstrained }: FindingsRe
   return hasEveryEdge ? 'bounded' : 'sampled';
 }
 
-interface ActionCount {
-  readonly action: string;
-  /** The distinct edges or, without a graph, the steps that matched the model. */
-  readonly taken: number;
-  /** Absent without a graph. */
-  readonly edges?: number;
-}
-
 /** A replay of given traces or schedules is asked to check only the actions that they contain. */
 function actionCounts(run: Comparison, settings: ReplaySettings): ActionCount[] {
   const { guided, coverage, actions, binding } = run;
@@ -204,52 +193,6 @@ function actionCounts(run: Comparison, settings: ReplaySettings): ActionCount[] 
       !binding?.ignored.includes(action) &&
       (taken > 0 || !isPrescribed),
   );
-}
-
-const shardReason = 'requested with --shard';
-const refinesAdvice = {
-  next: 'Remove `refines` from the binding, to get a path on which the code refuses it. If it may always refuse, accept this gap.',
-};
-
-function actionGaps(
-  { binding, guided, gaps, waivers }: Comparison,
-  { settings, shard }: FindingsRequest,
-  actions: readonly ActionCount[],
-): Gap[] {
-  const leftToOtherShards = shard.count > 1 && { accepted: shardReason };
-  const coversEdges = ['default', 'edges', 'tours'].includes(settings.mode) && shard.count === 1;
-  const refines = binding?.refines === true;
-  const ignored = binding?.ignored.join(', ');
-  const ignoredAdvice = ignored && {
-    next: `Move ${ignored} from the binding's \`ignored\` to its \`actions\`, so that the code reaches every state.`,
-  };
-  const waived = appliedWaivers({ waivers }).filter(({ isRace }) => !isRace);
-  return actions.flatMap(({ action: name, taken, edges }) => {
-    if (edges === 0) {
-      const next = 'Change the constants in the cfg so that the guard of this action can be true.';
-      return gap('unchecked-action', neverEnabledMessage(name), { name, next });
-    }
-    if (taken === 0) {
-      if (gaps.some((each) => each.id === 'untaken-action' && each.name === name)) return [];
-      const text = guided
-        ? `no sampled path took ${name}`
-        : `${name}: never taken by the code${refines ? ', which `refines` permits' : ''}`;
-      const advice = longerRunAdvice[settings.mode] ?? (refines ? refinesAdvice : ignoredAdvice);
-      const knownBug = waived.some(({ action }) => action === name) && { accepted: waivedReason };
-      return gap('untaken-action', text, { name, ...advice, ...leftToOtherShards, ...knownBug });
-    }
-    if (edges === undefined || taken === edges || !coversEdges) return [];
-    const accepted = refines && {
-      accepted: '`refines` in the binding lets the code do less than the spec',
-    };
-    return gap('untaken-edges', `${name}: ${taken} of ${edges} transitions taken`, {
-      items: [{ content: name, count: edges - taken }],
-      name,
-      ...ignoredAdvice,
-      ...(waived.length > 0 && !ignoredAdvice && { accepted: waivedReason }),
-      ...accepted,
-    });
-  });
 }
 
 /** A pair of actions is missed only if every shard missed it. */
@@ -281,11 +224,14 @@ function runGaps(run: Comparison, { settings, shard }: FindingsRequest): Gap[] {
   gaps.push(...scheduleBoundGaps(run));
   if (run.dropped > 0) {
     const text = `a trace ends at its first ignored action; steps not run: ${run.dropped}`;
-    gaps.push(gap('truncated-trace', text));
+    const { next } = replayGaps['truncated-trace'];
+    gaps.push(gap(cutTraceId(mode), text, { next }));
   }
   if (shard.count > 1) {
     const text = `only shard ${shard.index + 1} of ${shard.count} ran`;
-    gaps.push(gap('replay-shard', text, { accepted: shardReason }));
+    gaps.push(
+      gap('not-selected', text, { accepted: shardReason, next: 'Run the other shards too.' }),
+    );
   }
   return gaps;
 }
@@ -324,17 +270,14 @@ const timeLimitAdvice: Advice = {
   },
 };
 
-/** A run that ended early says nothing about coverage, but a misspelt field may explain it. */
-function failedRunGaps({ verdict, unfinished, gaps, timedOut }: Comparison): Gap[] {
-  const misspelt = gaps.filter(({ id }) => id === 'unknown-setting');
-  if (verdict !== 'unknown') return misspelt;
+/** A run that ended early says nothing about coverage. */
+function failedRunGaps({ verdict, unfinished, timedOut }: Comparison): Gap[] {
+  if (verdict !== 'unknown') return [];
   const { reason: text, next, isUndecidable } = unfinished!;
+  if (isUndecidable === true)
+    return [gap('undecided', text, { next: 'Make the code repeat under the same schedule.' })];
   const limitAdvice = timedOut ? timeLimitAdvice : {};
-  const ending =
-    isUndecidable === true
-      ? gap('undecided', text, { next: 'Make the code repeat under the same schedule.' })
-      : gap('unfinished', text, next === undefined ? limitAdvice : { next });
-  return [ending, ...misspelt];
+  return [gap('unfinished', text, next === undefined ? limitAdvice : { next })];
 }
 
 export function replayWarning(text: string): Problem {

@@ -54,7 +54,8 @@ export function withGoals(
   if (taken !== undefined) goals.visitEdges(graph, taken);
   const hiddenGaps = goals.namesReading(binding.hidden ?? []).map((name) => {
     const text = `the goal ${name} reads a hidden variable, which was not compared with the code`;
-    return gap('goal-on-hidden-variable', text, { name });
+    const next = "Rewrite the goal in the spec without the variables in the binding's `hidden`.";
+    return gap('property-unchecked-for-code', text, { name, next });
   });
   const reachedGoals = goals.results.filter(({ reached }) => reached).map(({ name }) => name);
   return { ...result, reachedGoals, gaps: [...result.gaps, ...hiddenGaps] };

@@ -15,7 +15,7 @@ import { adapterOf } from './adapter/adapterDriver.ts';
 export async function judgeAsListed(
   findings: Findings,
   policy: GapPolicy,
-  { binding, path, files }: BoundModel,
+  { binding, path, files }: Pick<BoundModel, 'binding' | 'path' | 'files'>,
   settings: GraphSettings,
 ): Promise<Findings> {
   const conclusion = conclude(findings, policy);

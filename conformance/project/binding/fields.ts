@@ -4,7 +4,7 @@
  * asynchronous code.
  */
 import { UsageError } from '../../base/errors/usageError.ts';
-import { gap, type Gap } from '../../base/verdict/findings.ts';
+import { closestName } from '../../base/text/closestName.ts';
 import type { Binding } from './binding.ts';
 import { describeValue } from './contract.ts';
 import type { RuntimeOptions } from '../../base/runtime/runtime.ts';
@@ -77,33 +77,44 @@ const nestedFields = {
   deterministic: exhaustiveFieldList<RuntimeOptions>()(['now', 'autoAdvance']),
 };
 
-export interface UnknownSetting {
-  readonly field: string;
-  readonly text: string;
-}
-
-/**
- * Lists the fields that have no effect. These are not errors, because a binding may store its own
- * helpers in extra fields.
- */
-export function unknownSettings(binding: { readonly name: string }): UnknownSetting[] {
+/** Throws if a binding has a field without effect, since a misspelt one would silently turn a check off. */
+export function rejectUnknownFields(binding: { readonly name: string }): void {
   const isSpecFree = Reflect.get(binding, 'spec') === undefined;
   const isRunning = 'start' in binding && (isSpecFree || 'observe' in binding);
-  const [validFields, otherKindFields] = isRunning
-    ? [isSpecFree ? [...runningFields, 'args'] : runningFields, pureFields]
-    : [pureFields, runningFields];
   const owner = `binding ${binding.name}`;
-  const outer = unknownFields(owner, binding, validFields, (field) =>
-    otherKindFields.includes(field)
-      ? `it applies only to ${isRunning ? 'pure' : 'running'} bindings`
-      : undefined,
-  );
-  const nested = Object.entries(isRunning ? nestedFields : {}).flatMap(([key, fields]) => {
+  const ownFields = isRunning ? runningFields : pureFields;
+  const known = [...ownFields, isSpecFree ? 'args' : 'records'];
+  const misplaced = unknownFieldOf(binding, known);
+  if (misplaced !== undefined && [...pureFields, ...runningFields].includes(misplaced)) {
+    const problem = `${owner} has the field \`${misplaced}\`, which applies only to ${isRunning ? 'pure' : 'running'} bindings`;
+    throw new UsageError('unknown-field', problem, 'Remove it.');
+  }
+  rejectFieldsBeyond(known, binding, owner);
+  for (const [key, fields] of Object.entries(nestedFields)) {
     const value: unknown = Reflect.get(binding, key);
-    const isObject = typeof value === 'object' && value !== null;
-    return isObject ? unknownFields(`\`${key}\` of ${owner}`, value, fields) : [];
-  });
-  return [...outer, ...nested];
+    if (typeof value === 'object' && value !== null)
+      rejectFieldsBeyond(fields, value, `\`${key}\` of ${owner}`);
+  }
+}
+
+/** A recorded spec may be a copy of a binding. */
+export function rejectUnknownRecordedFields(spec: { readonly name: string }): void {
+  const known = ['records', ...pureFields, ...runningFields];
+  rejectFieldsBeyond(known, spec, `the recorded spec ${spec.name}`);
+}
+
+const unknownFieldOf = (settings: object, known: readonly string[]): string | undefined =>
+  Object.keys(settings).find((field) => !known.includes(field));
+
+function rejectFieldsBeyond(known: readonly string[], settings: object, owner: string): void {
+  const field = unknownFieldOf(settings, known);
+  if (field === undefined) return;
+  const similar = closestName(field, known);
+  const next =
+    similar === undefined
+      ? 'Remove it. Keep helpers and data of your own outside the binding.'
+      : `Did you mean \`${similar}\`? Otherwise, remove it.`;
+  throw new UsageError('unknown-field', `${owner} has an unknown field \`${field}\``, next);
 }
 
 const requiredTypes = {
@@ -138,43 +149,17 @@ export function explainIncomplete(module: object): { problem: string; next: stri
   };
 }
 
-export function unknownFields(
-  owner: string,
-  settings: object,
-  validFields: readonly string[],
-  hintFor: (field: string) => string | undefined = () => undefined,
-): UnknownSetting[] {
-  return Object.keys(settings)
-    .filter((field) => !validFields.includes(field))
-    .map((field) => {
-      const similarField = validFields.find((known) => isSimilar(known, field));
-      const hint = hintFor(field) ?? (similarField && `did you mean \`${similarField}\`?`);
-      const text = `${owner} has an unknown field \`${field}\`, which is ignored`;
-      return { field, text: hint === undefined ? text : `${text}; ${hint}` };
-    });
-}
-
-/** Like `rejectUnknownOptions`, for the calls of a test, which report an unknown option as a gap. */
-export function unknownOptionGaps(owner: string, options: object, known: readonly string[]): Gap[] {
-  return unknownFields(owner, options, known).map(({ field, text }) =>
-    gap('unknown-setting', text, { name: field }),
-  );
-}
-
 /** JavaScript callers have no type checker, and a misspelt option would silently turn a check off. */
 export function rejectUnknownOptions(
   functionName: string,
   options: object,
   validNames: readonly string[],
 ): void {
-  const unknown = Object.keys(options).find((name) => !validNames.includes(name));
+  const unknown = unknownFieldOf(options, validNames);
   if (unknown === undefined) return;
   const next = `Its options are ${validNames.toSorted().join(', ')}.`;
   throw new UsageError('unknown-option', `${functionName} has no option \`${unknown}\``, next);
 }
-
-const isSimilar = (a: string, b: string): boolean =>
-  a.slice(0, 4).toLowerCase() === b.slice(0, 4).toLowerCase();
 
 /** Throws unless `subjects`, the number of instances that may exist at once, is in range. */
 export function checkSubjects({ name, subjects = 1 }: RunningBinding<unknown>): void {

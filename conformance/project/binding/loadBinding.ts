@@ -4,10 +4,16 @@
  */
 import { importScopeOf } from '../../base/userCode/guardedImport.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
+import { onlyExport } from '../../base/userCode/onlyExport.ts';
 import { noteImport } from '../../base/runtime/storeScopes.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Binding } from './binding.ts';
-import { checkSubjects, explainIncomplete } from './fields.ts';
+import {
+  checkSubjects,
+  explainIncomplete,
+  rejectUnknownFields,
+  rejectUnknownRecordedFields,
+} from './fields.ts';
 import { isRecordedSpec, type RecordedSpec } from './recordedSpec.ts';
 import type { RunningBinding } from './runningBinding.ts';
 import { hasSpec } from './specFreeBinding.ts';
@@ -69,12 +75,27 @@ export async function loadExportedBinding(
   return exported;
 }
 
+const isBinding = (value: unknown): value is AnyBinding | AnyRunningBinding =>
+  isPure(value) || isRunning(value);
+
+/** A module may also export the part without a spec from which it builds its binding. */
+function isCommonPart(
+  part: ExportedBinding['binding'],
+  whole: ExportedBinding['binding'],
+): boolean {
+  const isKept = ([field, value]: [string, unknown]): boolean =>
+    field === 'name' || Reflect.get(whole, field) === value;
+  return !hasSpec(part) && hasSpec(whole) && Object.entries(part).every(isKept);
+}
+
 function findBinding(module: Record<string, unknown>, path: string): ExportedBinding {
-  const candidates = Object.values(module).filter((value) => isPure(value) || isRunning(value));
-  // A module may also export the common part from which it builds a binding with a spec.
-  const exportedBindings = candidates.some(hasSpec) ? candidates.filter(hasSpec) : candidates;
+  const candidates = [...new Set(Object.values(module).filter(isBinding))];
+  const exportedBindings = candidates.filter(
+    (part) => !candidates.some((whole) => isCommonPart(part, whole)),
+  );
   const [binding] = exportedBindings;
-  if (binding !== undefined && exportedBindings.every((other) => other === binding)) {
+  if (binding !== undefined && exportedBindings.length === 1) {
+    rejectUnknownFields(binding);
     if (isRunning(binding)) checkSubjects(binding);
     return { name: Object.keys(module).find((name) => module[name] === binding)!, binding };
   }
@@ -95,5 +116,18 @@ export async function loadRecordedSpec(
 ): Promise<RecordedSpec | undefined> {
   const module = await loadModule(path, { cacheFolder });
   // A module may also export the original of which its default export is a copy.
-  return [module['default'], ...Object.values(module)].find(isRecordedSpec);
+  const spec = isRecordedSpec(module['default'])
+    ? module['default']
+    : onlyRecordedSpec(module, path);
+  if (spec !== undefined) rejectUnknownRecordedFields(spec);
+  return spec;
+}
+
+/** A binding describes recordings too, so it is a rival of a recorded spec. */
+function onlyRecordedSpec(module: Record<string, unknown>, path: string): RecordedSpec | undefined {
+  if (!Object.values(module).some(isRecordedSpec)) return undefined;
+  const rivals = Object.entries(module).filter(
+    ([, value]) => isRecordedSpec(value) || (isBinding(value) && hasSpec(value)),
+  );
+  return onlyExport(path, 'spec', rivals) as RecordedSpec;
 }

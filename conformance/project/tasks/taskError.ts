@@ -9,6 +9,7 @@ import { BindingError } from '../binding/binding.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { cacheFolder } from '../../base/cache/cache.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { ViolationError } from '../../base/errors/violationError.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import type { TaskError } from './runContext.ts';
@@ -59,6 +60,7 @@ function exitCategory(error: unknown): TaskError['exit'] {
   const code = errnoCode(error);
   if (diskFullCodes.has(code) || environmentCodes.has(code)) return 'environment';
   if (error instanceof EnvironmentError) return 'environment';
+  if (error instanceof ViolationError) return 'violation';
   if (error instanceof GraphError) return graphErrorCategory(error);
   return isInputError(error) ? 'usage' : 'inconclusive';
 }

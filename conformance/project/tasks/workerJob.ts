@@ -6,6 +6,7 @@
  */
 import { isMainThread, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { ViolationError } from '../../base/errors/violationError.ts';
 import { EnvironmentError, type EnvironmentErrorCode } from '../../base/errors/environmentError.ts';
 import { thread } from '../../base/runtime/storeHost.ts';
 import type { TaskError } from './runContext.ts';
@@ -59,21 +60,16 @@ export function createJobHandler<Job, Result, Message = never>(
  * Recreates a worker's error as an instance of the class that it would have had in this thread.
  * `exit` is the error's category, `what` names the job, and `next` is the hint for the user.
  */
-export function deserializeError({
-  exit,
-  what,
-  message,
-  next = '',
-  code,
-  stack,
-  diagnostic,
-}: SerializedError): Error {
-  const error =
-    exit === 'usage'
-      ? new UsageError(code ?? what, message, next)
-      : exit === 'environment'
-        ? new EnvironmentError((code ?? 'disk') as EnvironmentErrorCode, message, next)
-        : new Error(message);
+export function deserializeError(serialized: SerializedError): Error {
+  const { stack, diagnostic } = serialized;
+  const error = errorOfCategory(serialized);
   if (stack !== undefined) error.stack = stack;
   return diagnostic ? Object.assign(error, { diagnostic }) : error;
+}
+
+function errorOfCategory({ exit, what, message, next = '', code }: SerializedError): Error {
+  if (exit === 'usage') return new UsageError(code ?? what, message, next);
+  if (exit === 'violation') return new ViolationError(code ?? what, message, next);
+  if (exit === 'inconclusive') return new Error(message);
+  return new EnvironmentError((code ?? 'disk') as EnvironmentErrorCode, message, next);
 }

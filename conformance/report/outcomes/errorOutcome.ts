@@ -7,7 +7,7 @@ import { formatError } from '../text/formatError.ts';
 import type { Outcome } from './outcome.ts';
 
 const summaries = {
-  violation: 'found that nothing can happen in the model',
+  violation: 'stopped because the model or the code fails its check',
   usage: 'stopped because its input is invalid',
   environment: 'stopped because of a problem on this machine',
   inconclusive: 'stopped before it reached a verdict',

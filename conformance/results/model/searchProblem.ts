@@ -1,6 +1,7 @@
 /** Turns a search of a model that did not pass, or any trace of a model, into a problem. */
 import type { Diagnostic, Place } from '../../base/errors/diagnostic.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { ViolationError } from '../../base/errors/violationError.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import type { TlcOutput } from '../../tla/tlc/result.ts';
 import { quoting, type Problem } from '../problem.ts';
@@ -83,7 +84,8 @@ export function introduced(introduction: string, problem: SearchProblem): Search
 
 /** Code cannot be checked against a model that fails. The error's `problem` has the trace. */
 export function modelFailsError(problem: SearchProblem, next: string): UsageError {
-  return Object.assign(new UsageError('model-fails', problem.summary, next), {
+  const ErrorClass = problem.detail.failure.verdict === 'violation' ? ViolationError : UsageError;
+  return Object.assign(new ErrorClass('model-fails', problem.summary, next), {
     problem: { ...problem, next: [next] },
     diagnostic: problem.detail.failure.diagnostic,
   });

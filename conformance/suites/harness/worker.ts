@@ -11,6 +11,7 @@ import { kv } from '../../checks/linearize/models/kv.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { type Operation } from '../../project/binding/operation.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
+import { onlyExport } from '../../base/userCode/onlyExport.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { ValueTable } from '../../tla/value/table.ts';
@@ -116,6 +117,11 @@ function validate<T>(schema: z.ZodType, value: unknown, problem: string): T {
 
 async function load({ path, transpiled }: HarnessSetup): Promise<Harness> {
   const module = await loadModule(path, { cacheFolder: transpiled });
+  const harnesses = Object.entries(module).filter(
+    ([name, value]) =>
+      ['harness', 'default'].includes(name) && harnessSchema.safeParse(value).success,
+  );
+  onlyExport(path, 'harness', harnesses);
   const exported = module['harness'] ?? module['default'];
   return validate(harnessSchema, exported, `${path} does not export a valid harness`);
 }

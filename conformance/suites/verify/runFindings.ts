@@ -211,7 +211,7 @@ function withoutUnreachedActions(findings: Findings, models: readonly ModelCheck
 function actionFindings(run: Run): Part[] {
   // The model that reaches an action may not have started.
   if (run.interrupted) return [];
-  const { models, project, tier, complete, skipped } = run;
+  const { models, project, tier, skipped } = run;
   const unfinished = models.filter(
     ({ verdict, mode }) =>
       verdict === 'error' || verdict === 'unknown' || (verdict === 'skipped' && mode === 'check'),
@@ -219,25 +219,22 @@ function actionFindings(run: Run): Part[] {
   const incomplete = [...unfinished, ...(run.bail?.unfinished ?? [])];
   const judged = models.filter(({ room }) => !incomplete.some((each) => each.room === room));
   const unselected = skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
-  const partOf = ({ specDirectory: subject, action: name, text }: UnreachedAction): Part => {
+  const partOf = (unreached: UnreachedAction): Part => {
+    const { specDirectory, action: name, text } = unreached;
     const isLeftToOthers = project.models.some(
       (model) =>
-        model.specDirectory === subject &&
+        model.specDirectory === specDirectory &&
         model.row.replay &&
         unselected.some(({ what }) => what === model.name),
     );
-    if (complete && !isLeftToOthers) {
-      const next = 'Replay a model whose constants enable that action, or correct its guards.';
-      const places = [{ file: resolve(project.root, subject, 'models.json') }];
-      const problem = {
-        problem: { ...plainError('unreached-action', text, next), subject, places },
-        specDirectory: subject,
-        isViolation: true,
-      };
-      return { ...violated('action', name, subject, text), problem };
-    }
-    const accepted = isLeftToOthers ? 'left to the models that were not selected' : undefined;
-    return { claims: [], gaps: [gap('unchecked-action', text, { subject, name, accepted })] };
+    const accepted = 'left to the models that were not selected';
+    const next = 'Replay a model whose constants enable that action, or correct its guards.';
+    // As in `replay`, the subject is the model, so that one key or baseline entry serves both.
+    const details = isLeftToOthers
+      ? [{ subject: specDirectory, accepted }]
+      : unreached.models.map((subject) => ({ subject, next }));
+    const gaps = details.map((each) => gap('unchecked-action', text, { name, ...each }));
+    return { claims: [], gaps };
   };
   return unreachedActions(judged, project, tier).map(partOf);
 }

@@ -1,6 +1,6 @@
 /**
  * Judges the actions that models never enable. A model that is too small to reach an action does
- * not test its code, so some other replayed model of the spec directory must.
+ * not test its code, which is a gap unless another replayed model of the spec directory does.
  */
 import { basename } from 'node:path';
 import type { Model, Project } from '../../project/config/project.ts';
@@ -12,6 +12,8 @@ export interface UnreachedAction {
   readonly specDirectory: string;
   readonly action: string;
   readonly text: string;
+  /** The replayed models that have the action. */
+  readonly models: readonly string[];
 }
 
 /**
@@ -42,6 +44,7 @@ export function unreachedActions(
         specDirectory,
         action,
         text,
+        models: [...(totals.get(key)?.models ?? []), name],
         edges: edges + (totals.get(key)?.edges ?? 0),
       });
     }

@@ -5,6 +5,7 @@
  * Invariants:
  * - Results go to stdout and progress to stderr.
  * - With --json, stdout gets exactly one object, even if nothing could be run.
+ * - An error that nothing catches ends the command with a report, and never with a pass.
  * - Ctrl-C stops whatever a subcommand started before the process exits.
  */
 import { buildCommand, type Command, type CommandContext as Cli } from '@stricli/core';
@@ -18,6 +19,8 @@ import type { FlagsOf } from './options.ts';
 import { onTerminationSignal } from '../../base/io/signals.ts';
 import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
 import type { InputListener } from '../../project/config/inputListener.ts';
+import { StrayErrors } from '../../base/userCode/strayErrors.ts';
+import { endProcess, pendingTimers, refuseExits } from './processEnd.ts';
 import { flagModelRequest, reportingFlagModels, type ModelFlagValues } from './flagModels.ts';
 
 /** The parts of the process that a subcommand's implementation uses. */
@@ -154,6 +157,13 @@ async function runCommand(
   const removeSignalHandlers = onTerminationSignal(() => abortController.abort());
   startup?.release();
   if (startup?.signal.aborted === true) abortController.abort();
+  let strayError: Error | undefined;
+  const strayErrors = new StrayErrors((error) => {
+    if (!signal.aborted) strayError = error;
+    abortController.abort();
+  });
+  const ownsProcess = startup !== undefined;
+  if (ownsProcess) refuseExits();
   const reporters: readonly Reporter[] = json ? [...reporter, { kind: 'json' }] : reporter;
   try {
     checkReporters(reporters);
@@ -170,15 +180,24 @@ async function runCommand(
     const outcome = await (commandsThatRunUserCode.has(commandName)
       ? withStdoutToStderr(run)
       : run());
+    const isFinalPass = outcome.exitCode === exitCodes.ok && outcome.keepRunning === undefined;
+    if (ownsProcess && isFinalPass) await pendingTimers(signal);
+    const uncaught = await strayErrors.take();
+    if (uncaught !== undefined && outcome.exitCode !== exitCodes.violation) throw uncaught;
     const explorable = await addExploreCommands(outcome);
     process.exitCode = await printOutcome(explorable, reporters, sinks(), flags);
     if (outcome.keepRunning === undefined) return;
     await outcome.keepRunning();
+    if (strayError !== undefined) throw strayError;
     process.exitCode = exitCodes.interrupted;
   } catch (error) {
-    process.exitCode = await reportFailure(commandName, error, { debug, reporters, signal, args });
+    const isInterrupted = signal.aborted && strayError === undefined;
+    const options = { debug, reporters, isInterrupted, args };
+    process.exitCode = await reportFailure(commandName, strayError ?? error, options);
   } finally {
     removeSignalHandlers();
+    strayErrors.stop();
+    if (ownsProcess) endProcess(strayError);
   }
 }
 
@@ -229,7 +248,7 @@ async function reportFailure(
   options: {
     debug: boolean;
     reporters: readonly Reporter[];
-    signal: AbortSignal;
+    isInterrupted: boolean;
     args: readonly string[];
   },
 ): Promise<number> {
@@ -238,7 +257,7 @@ async function reportFailure(
   const { errorOutcome } = await import('../../report/outcomes/errorOutcome.ts');
   const { withChoiceTable } = await import('./modelChoice.ts');
   const shown = withChoiceTable(error, options.args, process.cwd());
-  const failure = options.signal.aborted ? interruption : taskError(commandName, shown);
+  const failure = options.isInterrupted ? interruption : taskError(commandName, shown);
   const outcome = errorOutcome({ ...failure, what: commandName }, options.debug);
   // The reporters themselves may be what is wrong.
   return printOutcome(outcome, options.reporters, sinks()).catch(() =>

@@ -20,6 +20,7 @@ import { lastLine } from '../../report/text/outcomeText.ts';
 import { usesColour } from '../../report/text/progress.ts';
 import type { CliContext, Startup } from './command.ts';
 import { flagName } from './flagName.ts';
+import { flushThenExit } from './processEnd.ts';
 import { subcommandsFor } from './subcommands.ts';
 
 /** Flags that are suggested for a word of similar meaning, and not only for one of similar spelling. */
@@ -114,8 +115,6 @@ const closeGraceMs = 1_000;
 /** Call this when the process has run its command. */
 export function exitDespiteStoppedClients(): void {
   if (thread.hasGuardedImport !== true) return;
-  const flushThenExit = (): void =>
-    void process.stdout.write('', () => process.stderr.write('', () => process.exit()));
   setTimeout(flushThenExit, closeGraceMs).unref();
 }
 

@@ -15,6 +15,7 @@ import { makeFolder } from '../../base/io/makeFolder.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { writeNewFile } from '../../base/io/writeNewFile.ts';
 import type { ConcludedReplay } from '../../results/replay/concludedReplay.ts';
+import { withChecksum } from '../../checks/replay/checksum.ts';
 import { replayWarning } from '../../checks/replay/findings.ts';
 
 interface SaveTestOptions {
@@ -65,7 +66,7 @@ export async function saveTest(
     const text = codeTest({
       command: 'replay',
       title: report.model,
-      json: failure.trace!,
+      json: withChecksum(failure.trace!),
       isSchedule,
       code,
       // A schedule has its own seed.

@@ -7,6 +7,7 @@ import {
   type Refusal,
   type StepOracle,
 } from '../../checks/validate/oracle.ts';
+import { rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { guardLines } from '../../report/text/rejectionText.ts';
 import { spanLocation } from '../../tla/spec/syntax.ts';
 import { formatActionCall } from '../../tla/transitions/nearestAction.ts';
@@ -46,9 +47,10 @@ export function refusalError(refusal: Refusal): StepRefused {
 }
 
 /** Creates a test oracle that checks individual steps against a spec, without a state graph. */
-export function createOracle<S>(
+export async function createOracle<S>(
   binding: Judged<S>,
   options: OracleOptions = {},
 ): Promise<StepOracle<S>> {
+  rejectUnknownOptions('createOracle', options, ['from', 'timeoutMs']);
   return loadOracle(binding, options, refusalError);
 }

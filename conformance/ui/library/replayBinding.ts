@@ -12,6 +12,7 @@ import {
   type BindingReplay,
   type ReplayBindingOptions,
 } from '../../checks/replay/replayBinding.ts';
+import { withChecksum } from '../../checks/replay/checksum.ts';
 import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
 import {
   isBoundModel,
@@ -112,7 +113,7 @@ async function replayWithText(
   const { report, graph, ...rest } = await inGuardedRun(bound.binding, () =>
     replayBoundModel(bound, options),
   ).catch(throwWithFullMessage);
-  const traces = report.failures.map(({ trace }) => trace);
+  const traces = report.failures.map(({ trace }) => trace && withChecksum(trace));
   return {
     ...rest,
     ...(graph && { graph: withWarnings(graph) }),

@@ -13,8 +13,12 @@ import { withDeadline } from '../../base/limits/deadline.ts';
 import { TimeLimitError, timerMsMax } from '../../base/userCode/watchdog.ts';
 import { conclude, type Conclusion } from '../../base/verdict/conclude.ts';
 import { gap, withSubject, type Claim } from '../../base/verdict/findings.ts';
+import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { rejectUnknownFields } from '../../project/binding/fields.ts';
+import { actionGaps } from '../../checks/replay/actionGaps.ts';
+import { replaySettings, singleShard } from '../../checks/replay/shards/shard.ts';
 import { driverFor, type CodeBinding, type PathResult } from '../../checks/replay/driver.ts';
-import { bindingGaps } from '../../checks/replay/findings.ts';
+import { bindingFactsOf, bindingGaps } from '../../checks/replay/findings.ts';
 import {
   replayEdges,
   runToEnd,
@@ -37,9 +41,13 @@ export interface Failure extends ReplayFailure {
   readonly text: string;
 }
 
+interface PolicyOption {
+  /** Which gaps make the verdict `unknown`, as in the result of `stateGraph`. Default: those that block every project. */
+  readonly policy?: GapPolicy;
+}
+
 /** Options for {@link replayGraph}. */
-// oxlint-disable-next-line typescript/no-empty-object-type -- The API reference lists the fields of an interface.
-export interface ReplayOptions extends EdgeOptions<Failure> {}
+export interface ReplayOptions extends EdgeOptions<Failure>, PolicyOption {}
 
 /** The verdict, coverage and failures of {@link replayGraph}. */
 // oxlint-disable-next-line typescript/no-empty-object-type -- The API reference lists the fields of an interface.
@@ -52,7 +60,7 @@ interface Callbacks extends Pick<ReplayOptions, 'onFailure'> {
   readonly onPath?: (path: number, result: WithText<PathResult>) => void;
 }
 
-type PathOptions<Options> = Omit<Options, keyof Callbacks> & Callbacks & TimeLimit;
+type PathOptions<Options> = Omit<Options, keyof Callbacks> & Callbacks & TimeLimit & PolicyOption;
 
 function withText(failure: ReplayFailure): Failure {
   return { ...failure, text: failureText(failure) };
@@ -77,43 +85,43 @@ type TimeLimit = Pick<ReplayOptions, 'timeoutMs'>;
 /** What a run established about the binding and each action, and what it did not. */
 export type ReplayFindings = Pick<Conclusion, 'claims' | 'gaps'>;
 
+interface RunFacts extends Pick<Claim, 'evidence' | 'scope'> {
+  readonly failure: ReplayFailure | undefined;
+  readonly mode: 'edges' | 'walk';
+}
+
 /** `evidence` counts the run's comparisons. The subject is the binding, since a graph has no name. */
 function withFindings<Run extends ReplayResult | GraphRun>(
   run: Run,
   binding: CodeBinding,
-  {
-    evidence,
-    scope,
-    failure,
-  }: Pick<Claim, 'evidence' | 'scope'> & { failure: ReplayFailure | undefined },
+  { evidence, scope, failure, mode }: RunFacts,
+  { policy, shard = singleShard }: PolicyOption & Pick<ReplayOptions, 'shard'>,
 ): Run & ReplayFindings {
   const common = { subject: binding.name, scope };
   const violation = run.verdict === 'violation' && { violation: failure?.summary ?? 'it failed' };
-  const actionClaims = run.perAction
+  const actions = run.perAction
     .filter(({ ignored }) => ignored !== true)
-    .map(({ action: name, replayed }): Claim => ({
+    .map(({ action, replayed, edges }) => ({ action, taken: replayed, edges }));
+  const claims: Claim[] = [
+    { ...common, kind: 'binding', name: binding.name, evidence, ...violation },
+    ...actions.map(({ action: name, taken }): Claim => ({
       ...common,
       kind: 'action',
       name,
-      evidence: replayed,
-    }));
-  const { verdict, claims, gaps } = conclude(
-    withSubject(
-      {
-        claims: [
-          { ...common, kind: 'binding', name: binding.name, evidence, ...violation },
-          ...actionClaims,
-        ],
-        gaps:
-          run.verdict === 'unknown'
-            ? [gap('unfinished', run.reason ?? 'the run was stopped')]
-            : bindingGaps(binding),
-      },
-      binding.name,
-    ),
-  );
-  const isVacuous = run.verdict === 'ok' && verdict !== 'ok';
-  return { ...run, ...(isVacuous && { verdict: 'unknown', reason: gaps[0]!.text }), claims, gaps };
+      evidence: taken,
+    })),
+  ];
+  const facts = { binding: bindingFactsOf(binding), gaps: [] };
+  const extent = { settings: replaySettings({ mode }), shard };
+  const gapsByVerdict = {
+    ok: () => [...bindingGaps(binding), ...actionGaps(facts, extent, actions)],
+    violation: () => bindingGaps(binding),
+    unknown: () => [gap('unfinished', run.reason ?? 'the run was stopped')],
+  };
+  const findings = withSubject({ claims, gaps: gapsByVerdict[run.verdict]() }, binding.name);
+  const { verdict, gaps } = conclude(findings, policy);
+  const isBlocked = run.verdict === 'ok' && verdict !== 'ok';
+  return { ...run, ...(isBlocked && { verdict: 'unknown', reason: gaps[0]!.text }), claims, gaps };
 }
 
 /**
@@ -135,16 +143,14 @@ export function replayGraph<S>(
       `replayGraph has no option \`${refused}\``,
       'Remove it.',
     );
+  rejectUnknownFields(binding);
   const result = replayGraphGuarded(graph, binding, { ...options, ...callbacksWithText(options) });
   const { replayed, pairs } = result;
   const failures = result.failures.map(withText);
   // Only a shard, or a model that may stand still, passes without an edge. Its states were compared.
   const evidence = replayed || pairs;
-  return withFindings({ ...result, failures }, binding, {
-    evidence,
-    scope: 'exhaustive',
-    failure: failures[0],
-  });
+  const facts: RunFacts = { evidence, scope: 'exhaustive', failure: failures[0], mode: 'edges' };
+  return withFindings({ ...result, failures }, binding, facts, options);
 }
 
 function replayGraphGuarded<S>(
@@ -176,14 +182,17 @@ export async function walkRunning<S>(
       'this function shares its graph and its results with the binding, and so needs its value',
       "For a path, call replayBinding with the mode 'tours' or 'walk'.",
     );
+  rejectUnknownFields(binding);
   const walkOptions = { ...options, ...callbacksWithText(options) };
   const run = await inGuardedRun(binding, () => walkWithinLimit(graph, binding, walkOptions));
   const failed = run.failed.map(({ number, failure }) => ({ number, failure: withText(failure) }));
-  return withFindings({ ...run, failed }, binding, {
+  const facts: RunFacts = {
     evidence: run.steps,
     scope: 'sampled',
     failure: failed[0]?.failure,
-  });
+    mode: 'walk',
+  };
+  return withFindings({ ...run, failed }, binding, facts, options);
 }
 
 async function walkWithinLimit(

@@ -1,10 +1,12 @@
 /**
  * The child's side of an `OwnProcess`. It runs jobs, and ends when its parent disconnects. If that
- * happens early, it first stops them, so that it leaves no JVM behind.
+ * happens early, it first stops them, so that it leaves no JVM behind. An error that
+ * nothing has caught fails the next job that ends.
  */
 import { Worker } from 'node:worker_threads';
 import { onTerminationSignal } from '../../base/io/signals.ts';
 import { realTimers } from '../../base/runtime/realTimers.ts';
+import { StrayErrors } from '../../base/userCode/strayErrors.ts';
 import { stopGraceMs, type JobMessage, type JobRequest, type Jobs } from './ownProcess.ts';
 import { toSentError } from './sentError.ts';
 
@@ -33,6 +35,7 @@ export function serveJobs(jobs: Jobs): void {
   // The callback takes the error of a parent that has gone.
   const send = (message: JobMessage): void => void sendToParent(message, () => undefined);
   const running = new Map<number, { controller: AbortController; done: Promise<void> }>();
+  const strayErrors = new StrayErrors();
 
   async function run(request: JobRequest, signal: AbortSignal): Promise<void> {
     const { id, name, input } = request;
@@ -41,7 +44,10 @@ export function serveJobs(jobs: Jobs): void {
       options[callback] = (...args: unknown[]): void =>
         send({ id, type: 'callback', callback, args });
     try {
-      send({ id, type: 'result', result: await jobs[name]!(input as never, options as never) });
+      const result = await jobs[name]!(input as never, options as never);
+      const uncaught = await strayErrors.take();
+      if (uncaught !== undefined) throw uncaught;
+      send({ id, type: 'result', result });
     } catch (error) {
       send({ id, type: 'error', error: toSentError(error) });
     }

@@ -6,6 +6,7 @@
 // - An error in the monitor is never thrown into the monitored process.
 
 import type { CodeView } from '../../project/binding/binding.ts';
+import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { WorkerPool, resolveWorkerPath } from '../../project/tasks/workerPool.ts';
 import { encodeValue, type JsonValue } from '../../project/recording/encodeValue.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -73,6 +74,15 @@ export interface StepCheckResult {
   readonly isUndecided?: boolean;
   readonly ms: number;
 }
+
+const optionNames = exhaustiveFieldList<WatchOptions>()([
+  'onRefused',
+  'onEnded',
+  'isSkipped',
+  'share',
+  'memoryMb',
+  'from',
+]);
 
 const shareDefault = 0.05;
 const memoryMbDefault = 256;
@@ -204,6 +214,7 @@ class StepMonitor<S> implements StepWatch<S> {
  * Java is needed once per version of the spec.
  */
 export function watchSteps<S>(binding: Judged<S>, options: WatchOptions): StepWatch<S> {
+  rejectUnknownOptions('watchSteps', options, optionNames);
   const { share = shareDefault } = options;
   if (!(share > 0 && share <= 1))
     throw new UsageError(

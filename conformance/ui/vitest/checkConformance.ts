@@ -2,10 +2,11 @@
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import { withModelFindings } from '../../checks/replay/findings.ts';
-import { unknownOptionGaps } from '../../project/binding/fields.ts';
+import { judgeAsListed } from '../../checks/replay/judgeAsListed.ts';
+import { rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { problemText } from '../../report/text/problemText.ts';
 import { assertConcluded } from './conclusion.ts';
-import { modelGraph } from './modelGraph.ts';
+import { graphSettingsFor, modelGraph } from './modelGraph.ts';
 import { assertPassed, causesText, replayInThisThread, suiteSettings } from './replayTests.ts';
 import { policyOf, type TestedCode } from './testedCode.ts';
 
@@ -42,11 +43,11 @@ export async function checkConformance(
   code: TestedCode,
   { options, isNegated, timeoutMs, signal }: ConformRequest,
 ): Promise<CheckResult> {
+  rejectUnknownOptions('toConform', options, ['model', 'mode', 'seed', 'steps']);
   const { binding } = code;
   const model = await modelGraph({ ...code, model: options.model });
-  const { graph, facts, files, name, missing } = model;
+  const { graph, facts, files, name } = model;
   const policy = await policyOf(code);
-  if (facts === undefined) throw new ConformanceError(`${name}: ${missing ?? 'not explored'}`);
   if (graph === undefined)
     throw new ConformanceError(
       facts.failure ? problemText(facts.failure) : `TLC reports ${facts.verdict} for ${name}`,
@@ -65,9 +66,9 @@ export async function checkConformance(
   if (run.failures.every(({ kind }) => kind === 'empty')) assertPassed(run);
   if (run.verdict === 'ok' && !isNegated) {
     const { claims, gaps } = withModelFindings(run.findings, model.findings);
-    const optionNames = ['model', 'mode', 'seed', 'steps'];
-    const unknownOptions = unknownOptionGaps('toConform', options, optionNames);
-    const findings = { claims, gaps: [...gaps, ...unknownOptions, ...code.loadingGaps] };
+    const found = { claims, gaps: [...gaps, ...code.loadingGaps] };
+    const listed = { binding, path: code.path, files };
+    const findings = await judgeAsListed(found, policy, listed, await graphSettingsFor(files));
     assertConcluded(`${binding.name} on ${name}`, findings, policy);
   }
   const negatedMessage = `${binding.name} conforms to ${name}, and should not`;

@@ -3,13 +3,13 @@ import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
+import { exhaustiveFieldList } from '../../project/binding/fields.ts';
 import { hasSpec, needsSpec } from '../../project/binding/specFreeBinding.ts';
 import type { StoredFailure } from '../../checks/replay/savedOrder.ts';
 import { specFreeReplay } from '../../checks/replay/replayWithoutSpec.ts';
 import { boundModel } from '../../project/config/bindingFiles.ts';
 import { specFiles, type SpecFiles } from '../../project/config/specFiles.ts';
 import { fileTraces } from '../../checks/replay/modelTraces.ts';
-import type { ReplayRun } from '../../checks/replay/replay.ts';
 import { requireOverlaps, scheduleReplay } from '../../checks/replay/replayBinding.ts';
 import { runThenClose } from '../../checks/replay/running/instance.ts';
 import {
@@ -23,7 +23,6 @@ import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { assertConcluded } from './conclusion.ts';
-import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { assertPassed, replayInThisThread } from './replayTests.ts';
 import { codeOfValue, policyOf, type TestedCode } from './testedCode.ts';
 import { throwWithFullMessage } from '../../report/text/errorText.ts';
@@ -51,6 +50,13 @@ export interface ReplayTraceOptions {
   /** Seeds the runtime of a deterministic binding. Default: 1. */
   readonly seed?: number;
 }
+
+export const traceOptionNames = exhaustiveFieldList<ReplayTraceOptions>()([
+  'model',
+  'modelFlags',
+  'libraries',
+  'seed',
+]);
 
 const timeoutMs = 120_000;
 
@@ -98,9 +104,7 @@ async function checkWholeTrace(
   seed: number,
 ): Promise<void> {
   const check = { ...code, files, seed, timeoutMs, policy: await policyOf(code) };
-  const { dropped: droppedCount } = await checkTraceFile(trace, check);
-  if (droppedCount > 0)
-    throw new ConformanceError('the trace was not run to its end: it has an ignored action');
+  await checkTraceFile(trace, check);
 }
 
 export interface TraceCheck extends Partial<Pick<TestedCode, 'loadingGaps'>> {
@@ -145,10 +149,7 @@ function scheduleOf(
   return { ...parseSchedule(trace, 'the object'), file: basename(testFile) };
 }
 
-export async function checkTraceFile(
-  trace: object | string,
-  check: TraceCheck,
-): Promise<ReplayRun> {
+export async function checkTraceFile(trace: object | string, check: TraceCheck): Promise<void> {
   const { files, from, seed = 1, timeoutMs } = check;
   const { signal } = new AbortController();
   const cache = cacheFolder('results');
@@ -177,5 +178,4 @@ export async function checkTraceFile(
     ({ id, accepted }) => accepted === undefined && id !== 'ignored-action',
   );
   assertConcluded(`the trace of ${check.binding.name}`, { ...run.findings, gaps }, check.policy);
-  return run;
 }

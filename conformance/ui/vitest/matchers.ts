@@ -20,7 +20,7 @@ import { historyModelOf, historyText } from './histories.ts';
 import { afterTestPasses, requireAwait } from './requireAwait.ts';
 import { checkConformance, type ConformOptions } from './checkConformance.ts';
 import { locationOf, startTestProcess } from './remoteSuite.ts';
-import { unknownOptionGaps } from '../../project/binding/fields.ts';
+import { rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { rejectionLines } from '../../report/text/rejectionText.ts';
 import { validateTrace } from './traceSteps.ts';
 import { codeOfValue, policyOf, type CodeLocation, type TestedCode } from './testedCode.ts';
@@ -64,6 +64,7 @@ async function toBeBehaviorOf(
   binding: unknown,
   options: { readonly model?: string } = {},
 ): Promise<MatcherResult> {
+  rejectUnknownOptions('toBeBehaviorOf', options, ['model']);
   const location = locationOf(binding, testFile());
   const code =
     location === undefined ? codeOf(binding, 'toBeBehaviorOf') : await readDeclaration(location);
@@ -71,8 +72,7 @@ async function toBeBehaviorOf(
   const { rejection } = outcome.traces.find((each) => each.rejection) ?? {};
   if (rejection !== undefined) return matcherResult(rejectionLines(rejection).join('\n'), '');
   if (!this.isNot || outcome.traces.some(({ verdict }) => verdict === 'unknown')) {
-    const unknownOptions = unknownOptionGaps('toBeBehaviorOf', options, ['model']);
-    const findings = { claims: outcome.claims, gaps: [...outcome.gaps, ...unknownOptions] };
+    const findings = { claims: outcome.claims, gaps: outcome.gaps };
     assertConcluded(`a trace of ${outcome.cfg}`, findings, await policyOf(code));
   }
   return matcherResult(undefined, `the trace is a behaviour of ${outcome.cfg}, and should not be`);

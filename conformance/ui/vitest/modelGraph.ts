@@ -4,13 +4,14 @@
  *
  * Invariants:
  * - A model that fails its own check is never replayed.
- * - If the model could not be explored, the result gives the reason.
+ * - A model that cannot be explored is an error, as in `bisim replay`.
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
 import {
   exploreFiles,
+  noJavaError,
   type GraphSettings,
   type ModelCheckResult,
 } from '../../checks/modelCheck/modelGraph.ts';
@@ -30,14 +31,10 @@ export interface ModelGraph {
   /** The cfg's file name without its extension. */
   readonly name: string;
   readonly files: SpecFiles;
-  /**
-   * The result of the model check. If the check could not run, this is absent and `missing` gives
-   * the reason.
-   */
-  readonly facts?: ModelCheckResult;
+  /** The result of the model check. */
+  readonly facts: ModelCheckResult;
   /** Present only if the model check passed. */
   readonly graph?: StateGraph;
-  readonly missing?: string;
   /** The claims and gaps of the model's own check. */
   readonly findings: Findings;
   /** True if the graph was loaded from a recording, and TLC did not run. */
@@ -50,8 +47,6 @@ interface ModelGraphRequest extends Pick<GraphSettings, 'checker'>, CodeLocation
   readonly binding: AnyBinding | AnyRunningBinding;
   /** A cfg other than the binding's own, relative to the test file. */
   readonly model?: string | undefined;
-  /** Whether the caller skips its tests if there is no graph, and so needs no download of Java. */
-  readonly maySkip?: boolean;
 }
 
 const modelGraphCache = new Map<string, Promise<ModelGraph>>();
@@ -63,16 +58,12 @@ export async function modelGraph({
   path,
   model,
   checker,
-  maySkip = false,
 }: ModelGraphRequest): Promise<ModelGraph> {
   const root = projectRoot(dirname(path));
   const resolved = await modelFiles(binding, { from: dirname(from), cfg: model }, root);
   const files = { ...resolved, bound: actionNamesOf(binding) };
   const key = JSON.stringify([checker, files]);
-  const explore = (): Promise<ModelGraph> => exploreModel(files, checker, maySkip);
-  const reuse = (known: ModelGraph): ModelGraph | Promise<ModelGraph> =>
-    known.facts === undefined && !maySkip ? explore() : known;
-  const result = modelGraphCache.get(key)?.then(reuse) ?? explore();
+  const result = modelGraphCache.get(key) ?? exploreModel(files, checker);
   modelGraphCache.set(key, result);
   return result;
 }
@@ -80,26 +71,14 @@ export async function modelGraph({
 async function exploreModel(
   files: SpecFiles,
   checker: GraphSettings['checker'],
-  maySkip: boolean,
 ): Promise<ModelGraph> {
-  const { timeoutMs, memoryMb, seed } = await loadProjectConfig(files.root);
-  const settings: GraphSettings = {
-    timeoutMs,
-    memoryMb,
-    seed,
-    cache: cacheFolder('results'),
-    signal: new AbortController().signal,
-    checker,
-  };
-  const exploration = await exploreFiles(files, settings, maySkip);
+  const exploration = await exploreFiles(files, await graphSettingsFor(files, checker));
   const { findings } = exploration;
   for (const warning of exploration.facts?.problems ?? [])
     if (!warning.restatesGap && warning.kind !== 'graph-counted')
       process.stderr.write(`warning: ${files.name}: ${modelWarningText(warning)}\n`);
-  const { facts: checkResult, missing: missingReason, source, isStale } = exploration;
-  // A stale recorded graph is an error, because skipping would silently disable checks that the
-  // user relies on.
-  if (isStale) throw new ConformanceError(`${files.name}: ${missingReason}`);
+  const { facts: checkResult, missing, source } = exploration;
+  if (checkResult === undefined) throw noJavaError(files, missing);
   const graph = await exploration.graph();
   return {
     name: files.name,
@@ -107,10 +86,18 @@ async function exploreModel(
     findings,
     recorded: source === 'recording',
     checker: exploration.decidedBy === 'engine' ? 'the engine' : 'TLC',
-    ...(checkResult && { facts: checkResult }),
+    facts: checkResult,
     ...(graph && { graph }),
-    ...(missingReason !== undefined && { missing: missingReason }),
   };
+}
+
+export async function graphSettingsFor(
+  { root }: SpecFiles,
+  checker?: GraphSettings['checker'],
+): Promise<GraphSettings> {
+  const { timeoutMs, memoryMb, seed } = await loadProjectConfig(root);
+  const { signal } = new AbortController();
+  return { timeoutMs, memoryMb, seed, cache: cacheFolder('results'), signal, checker };
 }
 
 async function loadProjectConfig(root: string): Promise<Config> {
@@ -126,7 +113,7 @@ export function modelTitle({
   recorded: isRecorded,
   checker,
 }: ModelGraph): string {
-  if (checkResult?.verdict !== 'ok') return `${name}: ${checker} finds nothing wrong`;
+  if (checkResult.verdict !== 'ok') return `${name}: ${checker} finds nothing wrong`;
   const states = `${checkResult.distinct.toLocaleString('en-US')} states`;
   return `${name}: ${isRecorded ? 'recorded graph of' : `${checker} finds nothing wrong in`} ${states}`;
 }

@@ -2,7 +2,8 @@
 import type { Binding } from '../../project/binding/binding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
 import type { SpecFreeBinding } from '../../project/binding/specFreeBinding.ts';
-import { checkProgramTrace, checkTrace } from './checkTrace.ts';
+import { rejectUnknownOptions } from '../../project/binding/fields.ts';
+import { checkProgramTrace, checkTrace, traceOptionNames } from './checkTrace.ts';
 import type { ExecProgram, ReplayTraceOptions } from './checkTrace.ts';
 import { locationOf, startTestProcess } from './remoteSuite.ts';
 import { afterTestFails, requireAwait } from './requireAwait.ts';
@@ -21,6 +22,7 @@ export function replayTrace<S>(
   options: ReplayTraceOptions = {},
 ): Promise<void> {
   const check = async (): Promise<void> => {
+    rejectUnknownOptions('replayTrace', options, traceOptionNames);
     const from = testFile();
     const location = locationOf(code, from);
     if (location !== undefined) {

@@ -1,9 +1,5 @@
 /** The process in which a test of Vitest runs a binding that it has given by its path. It loads only one. */
-import { inspect } from 'node:util';
-import { ConformanceError } from '../../base/errors/conformanceError.ts';
-import { nextTurn } from '../../base/runtime/realTimers.ts';
 import { thread } from '../../base/runtime/storeHost.ts';
-import { withoutPasswords } from '../../base/text/withoutPasswords.ts';
 import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import { serveJobs } from '../library/serveJobs.ts';
 import { checkConformance, type CheckResult, type ConformRequest } from './checkConformance.ts';
@@ -27,24 +23,10 @@ export type TestJobs = {
 };
 
 let plan: SuitePlan | undefined;
-const uncaughtErrors: unknown[] = [];
-
-/** An uncaught error fails the job, as it would fail a run of Vitest. */
-async function unlessUncaught<T>(work: Promise<T>): Promise<T> {
-  const result = await work;
-  // Node reports unhandled rejections once the microtask queue is empty.
-  await nextTurn();
-  if (uncaughtErrors.length === 0) return result;
-  const [first] = uncaughtErrors.splice(0);
-  const text = first instanceof Error ? first.stack : inspect(first);
-  throw new ConformanceError(
-    `the code has left an error uncaught: ${withoutPasswords(String(text))}`,
-  );
-}
 
 function withCode<T>(location: CodeLocation, use: (code: TestedCode) => Promise<T>): Promise<T> {
   const fail = (error: unknown): Promise<never> => Promise.reject(asTestError(error));
-  return unlessUncaught(loadTestedCode(location).then(use, fail));
+  return loadTestedCode(location).then(use, fail);
 }
 
 const jobs: TestJobs = {
@@ -52,8 +34,8 @@ const jobs: TestJobs = {
     plan = await withCode(input, (code) => planSuite(code, input.options));
     return plan.outline;
   },
-  runTest: (index, { signal }) => unlessUncaught(plan!.run(index, signal)),
-  closeSuite: () => unlessUncaught(plan!.close()),
+  runTest: (index, { signal }) => plan!.run(index, signal),
+  closeSuite: () => plan!.close(),
   checkTrace: (input, options) => withCode(input, (code) => checkTrace(code, input.trace, options)),
   checkConformance: (location, request) =>
     withCode(location, (code) => checkConformance(code, request)),
@@ -70,5 +52,3 @@ thread.job = {};
 // The parser ends with this process.
 keepParser();
 serveJobs(jobs);
-const noteUncaught = (error: unknown): void => void uncaughtErrors.push(error);
-process.on('uncaughtException', noteUncaught).on('unhandledRejection', noteUncaught);

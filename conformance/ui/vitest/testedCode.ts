@@ -10,6 +10,7 @@ import { assumedBuildGaps } from '../../project/config/assumedBuild.ts';
 import { closureOf } from '../../project/config/bindingFiles.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
+import { shadowedSourcesOf } from '../../project/config/shadowedSources.ts';
 import { requireFile } from '../../project/config/specFiles.ts';
 
 export interface CodeLocation {
@@ -36,7 +37,11 @@ export async function loadTestedCode({ from, path }: CodeLocation): Promise<Test
   requireFile(path, 'binding', 'Give the path of its file, relative to the test file.');
   const binding = await loadAnyBinding(path, cacheFolder('transpiled'));
   const closure = closureOf(binding, path);
-  const loadingGaps = [...repeatedBindingKeyGaps(closure), ...assumedBuildGaps(closure)];
+  const loadingGaps = [
+    ...repeatedBindingKeyGaps(closure),
+    ...assumedBuildGaps(closure),
+    ...(await shadowedSourcesOf(closure)),
+  ];
   return { binding, from, path, loadingGaps };
 }
 

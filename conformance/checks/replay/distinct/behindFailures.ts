@@ -12,7 +12,6 @@ const namesMax = 8;
 /** The gaps of a strategy that say why its list of failures may be incomplete. */
 const keptGaps: ReadonlySet<GapId> = new Set([
   'behind-failure',
-  'replay-time-budget',
   'unfinished',
   'no-schedule-bound',
 ] as const);
@@ -29,7 +28,7 @@ export function unsortedGap(count: number): Gap {
 
 export function gapsBehindFailures(run: Comparison, settings: ReplaySettings, shard: Shard): Gap[] {
   const { failures, unfinished } = run;
-  const gaps = run.gaps.filter(({ id, isNote }) => keptGaps.has(id) && !isNote);
+  const gaps = run.gaps.filter(({ id }) => keptGaps.has(id));
   if (unfinished !== undefined) {
     const text = `the search for further failures is incomplete: ${unfinished.reason}`;
     return [gap('unfinished', text, { next: 'Run it again with more time.' }), ...gaps];

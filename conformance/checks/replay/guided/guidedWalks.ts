@@ -15,6 +15,7 @@ import {
 import { Random } from '../../../base/runtime/random.ts';
 import { exceptionMessage } from '../../../base/errors/diagnostic.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { ViolationError } from '../../../base/errors/violationError.ts';
 import { edgesOf } from '../compare.ts';
 import { adapterOf } from '../adapter/adapterDriver.ts';
 import { behindFailure } from '../distinct/behindFailures.ts';
@@ -342,12 +343,12 @@ function toUsageError(error: unknown): unknown {
   );
 }
 
-/** Returns the initial states. Throws a `UsageError` if the cfg violates an ASSUME. */
+/** Returns the initial states. Throws if the cfg violates an ASSUME. */
 export function initialStatesOf(model: SteppedModel): Visit[] {
   const assumption = model.falseAssumption();
   if (assumption === undefined) return model.initialStates();
   const message = `the cfg violates the ASSUME at ${lineText(assumption)}`;
-  throw new UsageError('model-fails', message, 'Correct the constants in the cfg.');
+  throw new ViolationError('model-fails', message, 'Correct the constants in the cfg.');
 }
 
 async function walkModel(model: SteppedModel, context: ReplayContext): Promise<StrategyResult> {

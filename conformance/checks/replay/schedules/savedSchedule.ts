@@ -7,6 +7,7 @@ import { savedScheduleSchema, type SavedSchedule } from '../../../results/schema
 import type { Decision } from '../../../base/runtime/scheduler.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { NotUtf8Error, readText } from '../../../base/io/utf8.ts';
+import { rejectIfDamaged } from '../checksum.ts';
 
 export const scheduleExtension = '.schedule.json';
 
@@ -84,7 +85,10 @@ function withMayStop(schedule: SavedSchedule, description: unknown): SavedSchedu
 
 export function parseSchedule(json: unknown, name: string): SavedSchedule {
   const { data, error } = fileSchema.safeParse(json);
-  if (data !== undefined) return withMayStop(savedScheduleSchema.parse(data), data.description);
-  const { path, message } = error.issues[0]!;
-  return reject(name, `${path.join('.') || 'the file'}: ${message}`);
+  if (data === undefined) {
+    const { path, message } = error.issues[0]!;
+    return reject(name, `${path.join('.') || 'the file'}: ${message}`);
+  }
+  rejectIfDamaged(json, name);
+  return withMayStop(savedScheduleSchema.parse(data), data.description);
 }

@@ -7,6 +7,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
+import { exitProcess } from '../processEnd.ts';
 
 const successorVariable = 'BISIM_WATCH_SUCCESSOR';
 
@@ -38,12 +39,12 @@ export async function continueInNewProcess(
 ): Promise<never> {
   if (predecessor !== undefined) {
     await new Promise((resolve) => process.send!(paths, resolve));
-    process.exit(exitCodes.ok);
+    exitProcess(exitCodes.ok);
   }
   for (let next = paths; ;) {
     const { exitCode, handedOver } = await runSuccessor(next, signal);
-    if (handedOver === undefined) process.exit(exitCode);
-    if (signal.aborted) process.exit(exitCodes.interrupted);
+    if (handedOver === undefined) exitProcess(exitCode);
+    if (signal.aborted) exitProcess(exitCodes.interrupted);
     next = handedOver;
   }
 }

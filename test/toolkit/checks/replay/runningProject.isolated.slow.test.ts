@@ -10,7 +10,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { unknownSettings } from '../../../../conformance/project/binding/fields.ts';
+import { rejectUnknownFields } from '../../../../conformance/project/binding/fields.ts';
 import type { RunningBinding } from '../../../../conformance/project/binding/runningBinding.ts';
 import {
   bindingFiles,
@@ -224,10 +224,11 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   });
 });
 
-it('warns about fields that a binding does not have', () => {
-  const binding = { name: 'b', start: 0, observe: 0, subject: 2, decode: 0, stepMs: 1 };
-  expect(unknownSettings(binding).map(({ text }) => text)).toEqual([
-    'binding b has an unknown field `subject`, which is ignored; did you mean `subjects`?',
-    'binding b has an unknown field `decode`, which is ignored; it applies only to pure bindings',
-  ]);
+it.for([
+  [{ subject: 2 }, 'binding b has an unknown field `subject`'],
+  [{ decode: 0 }, 'binding b has the field `decode`, which applies only to pure bindings'],
+  [{ overlap: { fault: 1 } }, '`overlap` of binding b has an unknown field `fault`'],
+] as const)('refuses a running binding with %j', ([fields, message]) => {
+  const binding = { name: 'b', start: 0, observe: 0, stepMs: 1, ...fields };
+  expect(() => rejectUnknownFields(binding)).toThrow(message);
 });

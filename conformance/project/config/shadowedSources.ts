@@ -1,0 +1,23 @@
+/** Finds stale builds for a replay that measures no coverage, which would otherwise reveal them. */
+import { readFileSync } from 'node:fs';
+import { basename, relative } from 'node:path';
+import { probeScript } from '../../base/codeCoverage/probes.ts';
+import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
+import { shadowedSource } from '../../base/userCode/sourceMap.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+
+export async function shadowedSourcesOf({ entry, files }: CodeClosure): Promise<Gap[]> {
+  const gaps: Gap[] = [];
+  for (const path of files) {
+    const source = shadowedSource(path);
+    if (source === undefined || path === entry) continue;
+    const text = readFileSync(path, 'utf8');
+    try {
+      await probeScript(path, text, text);
+    } catch (error) {
+      const problem = `${relative('.', path)} may be stale: ${(error as Error).message}`;
+      gaps.push(gap('shadowed-source', problem, { name: basename(source) }));
+    }
+  }
+  return gaps;
+}

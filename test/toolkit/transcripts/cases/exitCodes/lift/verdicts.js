@@ -1,0 +1,42 @@
+// Prints whether each entry point passes each of the given projects.
+import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { replayBinding, replayGraph, stateGraph } from 'bisim';
+
+const projects = process.argv.slice(2);
+
+const suite = `import { conformanceSuite } from 'bisim/vitest';
+conformanceSuite('./binding.js');
+`;
+for (const project of projects) writeFileSync(`${project}/suite.test.js`, suite);
+const vitest = ['../node_modules/vitest/vitest.mjs', 'run', '--reporter=json', '--maxWorkers=1'];
+const { testResults } = JSON.parse(spawnSync('node', vitest).stdout);
+
+const exitOf = (cwd, ...args) => spawnSync('bisim', args, { cwd }).status;
+
+async function graphVerdict(project) {
+  const { default: binding } = await import(pathToFileURL(`${project}/binding.js`));
+  const files = { module: `${project}/specs/Lift.tla`, cfg: `${project}/specs/Lift.cfg` };
+  const model = await stateGraph({ ...files, timeoutMs: 60_000, memoryMb: 512 });
+  return model.graph === undefined
+    ? model.verdict
+    : replayGraph(model.graph, binding, model).verdict;
+}
+
+const refused = (error) => `throws ${error.code}`;
+
+for (const project of projects) {
+  const { status } = testResults.find(({ name }) => name === resolve(project, 'suite.test.js'));
+  const replayed = replayBinding(`${project}/binding.js`).then(({ report }) => report.verdict);
+  const library = await replayed.catch(refused);
+  const verdicts = [
+    `replay ${exitOf(project, 'replay', 'binding.js', '--workers', '1')}`,
+    `verify ${exitOf(project, 'verify')}`,
+    `Vitest ${status}`,
+    `replayBinding ${library}`,
+    `replayGraph ${await graphVerdict(project).catch(refused)}`,
+  ];
+  console.log(`${project}: ${verdicts.join(', ')}`);
+}
