@@ -205,7 +205,7 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
       `import { ${define} } from 'bisim';\nimport value from './${file}';\nexport default ${define}({ ...value } as never);`;
     const files = {
       'package.json': '{"type":"module"}',
-      'bisim.config.ts': "export default { gaps: { accept: { 'unknown-setting': 'a note' } } };",
+      'bisim.config.ts': "export default { gaps: { accept: { 'unmeasured-code': 'a note' } } };",
       'test/lockBinding.ts': typeScript('defineBinding', 'binding.mjs'),
       'test/cluster.ts': typeScript('defineCluster', 'cluster.mjs'),
     };

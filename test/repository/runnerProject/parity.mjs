@@ -6,7 +6,7 @@ import { assertOk, fuzzCluster, mutateBinding, replayBinding } from 'bisim';
 const checks = { replay: replayBinding, mutate: mutateBinding, fuzz: fuzzCluster };
 const cases = JSON.parse(readFileSync('cases.json', 'utf8'));
 const load = async (file) => (await import(`./test/${file}.mjs`)).default;
-const isAuditGap = ({ id }) => id === 'unaudited-binding';
+const isValueGap = ({ id, text }) => id === 'unmeasured-code' && text.includes('given as a value');
 
 /** `fuzzCluster` advises its own option where the command advises a flag. */
 const withOptionForFlag = (gap) => ({
@@ -26,9 +26,9 @@ export function registerTests(test) {
         const report = JSON.parse(JSON.stringify(result.report ?? result));
         const { claims } = expected;
         const gaps = command === 'fuzz' ? expected.gaps.map(withOptionForFlag) : expected.gaps;
-        const isUnaudited = command === 'replay' && form === 'value';
-        assert.equal(report.gaps.some(isAuditGap), isUnaudited);
-        const otherGaps = report.gaps.filter((gap) => !isAuditGap(gap));
+        const isUnmeasured = command === 'replay' && form === 'value';
+        assert.equal(report.gaps.some(isValueGap), isUnmeasured);
+        const otherGaps = report.gaps.filter((gap) => !isValueGap(gap));
         assert.deepEqual([report.verdict, report.claims, otherGaps], [verdict, claims, gaps]);
         if (verdict === 'ok') assertOk(result);
         else assert.throws(() => assertOk(result), { name: 'ConformanceError' });
@@ -39,7 +39,7 @@ export function registerTests(test) {
   test('checks the model with both checkers, if no result is cached', async () => {
     const { report } = assertOk(await replayBinding(await load('binding'), { cache: false }));
     assert.deepEqual(
-      JSON.parse(JSON.stringify(report.gaps.filter((gap) => !isAuditGap(gap)))),
+      JSON.parse(JSON.stringify(report.gaps.filter((gap) => !isValueGap(gap)))),
       cases[0].expected.gaps,
     );
   });

@@ -62,7 +62,7 @@ export async function specFreeResult<S>(
     if (error === undefined && (traits?.pauses || traits?.awaits)) continue;
     const text = error ? `never returned, even alone: it ${error}` : 'never called a store';
     const next = 'Correct the action or its `args`, or create in `start` what it needs.';
-    gaps.push(gap('untaken-action', `${name} ${text}`, { name, next }));
+    gaps.push(gap(error ? 'untaken-action' : 'untaken-edges', `${name} ${text}`, { name, next }));
   }
   if (driver.binding.observe === undefined && context.hasPlainStore) {
     const text = 'only the results of calls were compared, and not what the store holds';

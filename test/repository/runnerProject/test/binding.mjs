@@ -20,6 +20,4 @@ export default defineBinding({
     Take: (state, { c }) => (state.holders.size === 0 ? withLease(state, c, true) : undefined),
     Release: (state, { c }) => (state.holders.has(c) ? withLease(state, c, false) : undefined),
   },
-  // The toolkit reports this field as a gap.
-  description: 'two clients and one lease',
 });

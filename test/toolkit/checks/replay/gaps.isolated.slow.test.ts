@@ -75,13 +75,15 @@ describe('pure code', () => {
     ]);
   });
 
-  it('has gaps for what its binding leaves out, which a strict project must accept', async () => {
-    const partial = { ...binding, ignored: ['Clear'], choises: {} };
-    const { verdict, findings, gaps } = await run(counter, partial);
-    expect([verdict, gaps]).toEqual(['ok', ['unknown-setting:choises', 'ignored-action:Clear']]);
-    expect(conclude(findings, { strict: true }).verdict).toBe('unknown');
-    const accept = Object.fromEntries(gaps.map((key) => [key, 'intended']));
-    expect(conclude(findings, { strict: true, accept }).verdict).toBe('ok');
+  it('has a gap for what its binding leaves out, which needs no acceptance', async () => {
+    const { findings, gaps } = await run(counter, { ...binding, ignored: ['Clear'] });
+    expect(gaps).toEqual(['ignored-action:Clear']);
+    expect(conclude(findings, { strict: true }).verdict).toBe('ok');
+  });
+
+  it('is refused if its binding has an unknown field', async () => {
+    const misspelt = { ...binding, choises: {} };
+    await expect(run(counter, misspelt)).rejects.toThrow('has an unknown field `choises`');
   });
 
   it.each([
@@ -330,10 +332,10 @@ describe('overlapping calls', () => {
     expect((await search(connectorOf, racily)).kind).toBe('forbidden');
   });
 
-  it('have a gap for an unknown option of `interleave`', async () => {
+  it('refuse an unknown option of `interleave`', async () => {
     const options = { external: false, method: ['connect'] };
-    const { verdict, gaps } = await search(pooled(clientOf, options), atomically);
-    expect([verdict, gaps]).toEqual(['ok', ['unknown-setting:method']]);
+    const result = search(pooled(clientOf, options), atomically);
+    await expect(result).rejects.toThrow('interleave has no option `method`');
   });
 
   it('claim no bound for a store that is not wrapped', async () => {

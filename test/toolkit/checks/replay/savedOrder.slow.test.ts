@@ -159,7 +159,7 @@ function withOrder(
   setOrder: string | undefined,
   members?: object,
 ): string {
-  const file = JSON.parse(readFileSync(path, 'utf8'));
+  const { bisimChecksum: _, ...file } = JSON.parse(readFileSync(path, 'utf8'));
   const meta = file['#meta'];
   if (meta === undefined) file.setOrder = setOrder;
   else meta.bisim = JSON.stringify({ ...JSON.parse(meta.bisim), setOrder, members });

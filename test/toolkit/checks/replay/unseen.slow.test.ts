@@ -174,7 +174,7 @@ describe('a replay with ignored actions', () => {
     const { verdict, steps, gaps } = await reportOf(counterBinding(overridesIgnoring('Reset')), {
       traces,
     });
-    expect([verdict, steps]).toEqual(['ok', 2]);
+    expect([verdict, steps]).toEqual(['unknown', 2]);
     expect(gaps?.find(({ id }) => id === 'truncated-trace')?.text).toContain('steps not run: 2');
   });
 });

@@ -316,12 +316,23 @@ describe('bad input', () => {
     await expect(check({ ...binding, waivers })).rejects.toThrow(message);
   });
 
+  const unsealed = (text: string): string => text.replace(/,\s*"bisimChecksum".*/, '');
+
   it.each<[string, (text: string) => string, string]>([
     ['is cut short', (text) => text.slice(0, 99), 'cannot be read'],
     ['is of an earlier release', (text) => text.replace('bisimEvidence', 'x'), 'does not record'],
-    ['has another variable', (text) => text.replaceAll('"lit"', '"on"'), 'no longer fits'],
-    ['has another action', (text) => text.replaceAll('Sell', 'Vend'), 'no longer fits'],
-    ['has another path', (text) => text.replace('"open":false', '"open":true'), 'no longer fits'],
+    ['has changed', (text) => text.replace('"open":false', '"open":true'), 'has changed'],
+    [
+      'has another variable',
+      (text) => unsealed(text).replaceAll('"lit"', '"on"'),
+      'no longer fits',
+    ],
+    ['has another action', (text) => unsealed(text).replaceAll('Sell', 'Vend'), 'no longer fits'],
+    [
+      'has another path',
+      (text) => unsealed(text).replace('"open":false', '"open":true'),
+      'no longer fits',
+    ],
   ])('names a file that %s', async (_what, edit, problem) => {
     await expect(withEdit(edit)).rejects.toThrow(`edited.itf.json ${problem}`);
   });

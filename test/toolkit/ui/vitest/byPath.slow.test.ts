@@ -92,7 +92,7 @@ describe.skipIf(!hasJava)('a binding that is given by its path', () => {
 
   it.each([
     ['exits.js', 'ended without a result'],
-    ['rejects.js', 'uncaught: Error: lost'],
+    ['rejects.js', 'uncaught outside any call: lost'],
     ['absent.js', 'relative to the test file'],
   ])('does not pass if it is %s', async (name, message) => {
     await expect(replayTrace(join(project, name), trace)).rejects.toThrow(message);

@@ -205,15 +205,13 @@ describe('without Java', () => {
   const noJava = { PATH: '/nowhere', JAVA_HOME: '', CI: '1' };
 
   it(
-    'skips the suite with a reason if no graph is recorded',
+    'fails the suite with a reason if no graph is recorded',
     { tags: 'full', timeout: 180_000 },
     async () => {
       const { exitCode, stdout } = await waitForExit(startVitest(['run'], noJava));
-      expect(stdout).toContain(
-        '↓ test/lock.test.ts > lock conforms to specs/Lock.tla > Lock (no Java, and no recorded graph)',
-      );
-      expect(stdout).toMatch(/Tests +1 skipped \(1\)/);
-      expect(exitCode).toBe(0);
+      expect(stdout).toContain('Lock: no Java, and no recorded graph');
+      expect(stdout).toMatch(/Tests +1 failed \(1\)/);
+      expect(exitCode).toBe(1);
     },
   );
 
