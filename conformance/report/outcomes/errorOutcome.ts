@@ -7,7 +7,7 @@ import { formatError } from '../text/formatError.ts';
 import type { Outcome } from './outcome.ts';
 
 const summaries = {
-  violation: 'stopped because the model or the code fails its check',
+  violation: 'stopped because an input fails its own check',
   usage: 'stopped because its input is invalid',
   environment: 'stopped because of a problem on this machine',
   inconclusive: 'stopped before it reached a verdict',
