@@ -145,7 +145,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     expect(stdout).toMatch(/× .*pure conforms .*\n.*\(last started: Apply\)/);
     expect(stdout).not.toMatch(/✓ .*pure conforms .* transitions/);
     expect(stdout).toMatch(/× .*running conforms .*\n.*\(last started: Invoke\)/);
-    expect(stdout).toMatch(/✓ .*register conforms .* takes every transition/);
+    expect(stdout).toMatch(/✓ .*register conforms .* no gap makes the replay/);
     expect(exitCode).toBe(1);
   });
 });

@@ -133,13 +133,18 @@ describe.skipIf(!hasJava)('liveness of code that refines its spec', { timeout: 1
     }`;
   const unchecked = ({ gaps = [] }: ReplayReport): string[] =>
     gaps.filter(({ id }) => id === 'property-unchecked-for-code').map(({ text }) => text);
+  const blocking = ({ gaps = [] }: ReplayReport): string[] =>
+    gaps.filter(({ isFatal }) => isFatal).map(({ id, name }) => `${id}:${name}`);
+  const alwaysRefused = ['untaken-action:Rush', 'untaken-action:Tick'];
 
   it(
     'holds if the code refuses only what the property does not need',
     { tags: 'full' },
     async () => {
       const report = await replay('Job', code('true', 'false'));
-      expect([report.verdict, unchecked(report)]).toEqual(['ok', []]);
+      expect(report.failures).toEqual([]);
+      expect(blocking(report)).toEqual(alwaysRefused);
+      expect(unchecked(report)).toEqual([]);
     },
   );
 
@@ -156,7 +161,8 @@ describe.skipIf(!hasJava)('liveness of code that refines its spec', { timeout: 1
 
   it('is not violated by code that accepts a call only when it is repeated', async () => {
     const report = await replay('Job', code('(s.step === 0 || ++s.calls > 5)', 'false'));
-    expect(report.verdict).toBe('ok');
+    expect(report.failures).toEqual([]);
+    expect(blocking(report)).toEqual(alwaysRefused);
     expect(unchecked(report)).toEqual([expect.stringContaining('Finishes (')]);
   });
 
