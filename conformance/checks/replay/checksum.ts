@@ -29,7 +29,7 @@ export function withChecksum(text: string): string {
 /** A file without a checksum comes from another tool or an earlier release, or was edited on purpose. */
 export function rejectIfDamaged(json: unknown, file: string): void {
   if (!isObject(json) || !Object.hasOwn(json, checksumKey)) return;
-  const { [checksumKey]: checksum, ...content } = json as Record<string, unknown>;
+  const { [checksumKey]: checksum, ...content } = json;
   if (checksum === checksumOf(content)) return;
   throw new UsageError(
     'damaged',

@@ -1,7 +1,7 @@
 /** Finds stale builds for a replay that measures no coverage, which would otherwise reveal them. */
-import { readFileSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { probeScript } from '../../base/codeCoverage/probes.ts';
+import { readText } from '../../base/io/utf8.ts';
 import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { shadowedSource } from '../../base/userCode/sourceMap.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
@@ -11,7 +11,7 @@ export async function shadowedSourcesOf({ entry, files }: CodeClosure): Promise<
   for (const path of files) {
     const source = shadowedSource(path);
     if (source === undefined || path === entry) continue;
-    const text = readFileSync(path, 'utf8');
+    const text = readText(path, path);
     try {
       await probeScript(path, text, text);
     } catch (error) {

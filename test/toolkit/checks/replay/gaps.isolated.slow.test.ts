@@ -81,11 +81,6 @@ describe('pure code', () => {
     expect(conclude(findings, { strict: true }).verdict).toBe('ok');
   });
 
-  it('is refused if its binding has an unknown field', async () => {
-    const misspelt = { ...binding, choises: {} };
-    await expect(run(counter, misspelt)).rejects.toThrow('has an unknown field `choises`');
-  });
-
   it.each([
     [({ n }: State) => n, ['indistinct-states']],
     [({ n, laps }: State) => `${n} ${laps ?? ''}`, []],

@@ -18,5 +18,9 @@ for name in fact strictFact acceptedFact; do edit_cfg $name 's/Top = 2/Top = 9/'
 make violatedModel ''
 edit_cfg violatedModel 's/TypeOK/Low/'
 
+make staleBuild ''
+echo 'export const ground = 0;' | tee staleBuild/floors.ts > staleBuild/floors.js
+{ echo "import './floors.js';"; cat project/binding.js; } > staleBuild/binding.js
+
 make unknownField ''
 sed "s/name: 'lift',/& hiden: [],/" project/binding.js > unknownField/binding.js

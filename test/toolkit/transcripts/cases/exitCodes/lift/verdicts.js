@@ -20,9 +20,10 @@ async function graphVerdict(project) {
   const { default: binding } = await import(pathToFileURL(`${project}/binding.js`));
   const files = { module: `${project}/specs/Lift.tla`, cfg: `${project}/specs/Lift.cfg` };
   const model = await stateGraph({ ...files, timeoutMs: 60_000, memoryMb: 512 });
-  return model.graph === undefined
-    ? model.verdict
-    : replayGraph(model.graph, binding, model).verdict;
+  const { graph } = model;
+  if (graph === undefined) return model.verdict;
+  const constants = { Top: Number(model.constants.Top) };
+  return replayGraph(graph, binding, { ...model, constants }).verdict;
 }
 
 const refused = (error) => `throws ${error.code}`;
