@@ -4,8 +4,9 @@ import type { GapKindTable } from './gapKind.ts';
 export const storeGaps = {
   'wrapped-code': {
     class: 'blocking',
-    meaning: 'Only the binding calls a wrapped object, whose methods await calls that never pause.',
-    why: 'A race inside that method would pass.',
+    meaning:
+      'The code awaits calls that never pause: inside a wrapped object that only the binding calls or, without a spec, outside all wrapped stores.',
+    why: 'A race at such an await would pass.',
     next: "In the binding's `start`, wrap the store in `runtime.interleave`, instead of the code that uses it.",
   },
   'unwrapped-handle': {
