@@ -64,7 +64,7 @@ function watchEntries(map: Map<unknown, unknown>, onUse: OnUse): void {
   const keys = new Set([...map].filter(([, value]) => hasAsyncMethod(value)).map(([key]) => key));
   if (keys.size === 0) return;
   for (const name of ['get', 'set', 'delete'] as const) {
-    const original = Reflect.get(map, name) as Accessor;
+    const original: Accessor = map[name].bind(map);
     const method = (...args: unknown[]): unknown => {
       if (keys.has(args[0])) onUse(method, name !== 'get');
       return Reflect.apply(original, map, args);

@@ -375,10 +375,7 @@ describe('overlapping calls', () => {
     const [overlap, observe] = [{ caller: 'w', faults: 1 }, ({ row }: Locked) => ({ ...row })];
     const binding = { deterministic: true, overlap, start, actions: { Add }, observe };
     const { findings } = await run(model, binding, { mode: 'overlap', steps: 200 });
-    expect(findings.gaps.map(({ id }) => id)).not.toContain('excused-error');
-    expect(findings.gaps.find(({ id }) => id === 'unchecked-final-state')!.accepted).toMatch(
-      /crash/,
-    );
+    expect(conclude(findings, { strict: true }).verdict).toBe('ok');
   });
 
   it('advise on an await that involves no store, which looks like one in memory', async () => {
