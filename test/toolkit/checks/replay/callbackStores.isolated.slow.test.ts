@@ -92,6 +92,13 @@ describe('the callback of a handle', () => {
   });
 });
 
+it('claims no fault for a store call that outlives its action', async () => {
+  const promising = (row: Row) => ({ add: async () => void (row.n += 1) });
+  const { ids, schedules } = await check(promising, (db, done) => (void db.add(), done()));
+  expect(ids).toContain('impossible-fault');
+  expect(schedules!.completed.filter(({ faults }) => faults > 0)).toEqual([]);
+});
+
 describe('a callback that takes no error', () => {
   const valuesOnly = (row: Row) => ({
     add: (done: (n: number) => void) => nextTick(() => done((row.n += 1))),

@@ -240,8 +240,8 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
         action: "await runtime.interleave({ send }, { external: true }).send('TABLE notes')",
       };
       expect(await runApplication(server(), cwd, application)).toEqual({
-        exitCode: 0,
-        all: expect.any(String),
+        exitCode: 4,
+        all: expect.stringContaining('unguarded-connection'),
       });
     });
 
