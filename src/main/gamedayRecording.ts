@@ -81,7 +81,7 @@ async function checkHistory(
   signal: AbortSignal,
 ): Promise<RecordedCheck> {
   try {
-    const options = { model: 'kv', limitMs: historyLimitMs, signal };
+    const options = { model: 'kv', limitMs: historyLimitMs, signal, gaps: {} };
     const result = await linearizeFiles([historyFile(folder)], options);
     const { verdict, operations, reason = '', operationsInvolved = [] } = result;
     const { keys, requests, failedConditions, retries, unknownOutcomes } = counts;

@@ -5,7 +5,10 @@
  * Invariant: The verdict is `ok` only if at least one trace with at least one event was checked,
  * every trace matched to its end, and all corrupted copies (the negative controls) were rejected.
  */
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
+import { writtenCfg } from '../../project/config/flagModel/store.ts';
+import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
+import { writtenModule } from '../../tla/modules/extendedCopy.ts';
 import { HeapLimit } from '../../base/limits/heapLimit.ts';
 import { rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
@@ -86,7 +89,7 @@ export interface ValidateOptions extends TraceDeclarations {
   readonly keepRuns?: boolean;
   /** Invariants and properties of the cfg not to check, such as those that only bound the model; true for all. */
   readonly skipProperties?: boolean | readonly string[];
-  /** Which gaps make the verdict `unknown`. Default: the fatal and the blocking ones. */
+  /** Which gaps make the verdict `unknown`. Default: as the project's config says. */
   readonly gaps?: GapPolicy;
   /** The base directory for relative paths in reports. */
   readonly from?: string;
@@ -272,7 +275,8 @@ export async function validateTraces(
 ): Promise<ValidateOutcome> {
   rejectUnknownOptions('validateTraces', options, optionNames);
   try {
-    return await readAndValidate(target, paths, options);
+    const gaps = options.gaps ?? (await projectPolicy(target, paths, options));
+    return await readAndValidate(target, paths, { ...options, gaps });
   } catch (error) {
     if (!(error instanceof HeapLimit)) throw error;
     throw new ModelUndecided(
@@ -280,6 +284,15 @@ export async function validateTraces(
       'Validate fewer at once, use --follow, or set NODE_OPTIONS=--max-old-space-size=MEGABYTES.',
     );
   }
+}
+
+function projectPolicy(
+  { files }: ValidationTarget,
+  paths: readonly string[],
+  { from = '.' }: ValidateOptions,
+): Promise<GapPolicy> {
+  const inputs = [writtenModule(files.module), writtenCfg(files.cfg), ...paths];
+  return readGapPolicy(...inputs.map((each) => dirname(resolve(from, each))));
 }
 
 async function readAndValidate(

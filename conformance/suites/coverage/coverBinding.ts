@@ -268,6 +268,7 @@ async function addRecordings(
   const { recorded: recordedStepCounts, problems } = collected;
   const validateOptions: ValidateOptions = {
     from,
+    gaps: {},
     cache: new Cache({ folder: options.cacheFolder }),
     ...(options.signal && { signal: options.signal }),
     ...(options.timeoutMs !== undefined && { timeoutMs: options.timeoutMs }),

@@ -1,4 +1,5 @@
 /** Checks history files for the library, whose results hold each timeline as a page. */
+import { dirname, resolve } from 'node:path';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { checkRunFlags, mergedName, separateFileGaps } from '../../checks/linearize/activity.ts';
 import {
@@ -10,6 +11,7 @@ import {
   type LinearizeOptions,
   type LinearizeResult,
 } from '../../checks/linearize/linearizeFiles.ts';
+import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { timelinePage } from '../../report/timeline/timelineHtml.tsx';
 
 /**
@@ -18,17 +20,19 @@ import { timelinePage } from '../../report/timeline/timelineHtml.tsx';
  */
 export async function linearizeFiles(
   paths: readonly string[],
-  options: LinearizeOptions,
+  given: LinearizeOptions,
 ): Promise<LinearizeResult> {
   if (paths.length === 0) throw new HistoryError('no history file was specified');
-  checkRunFlags(options);
+  checkRunFlags(given);
+  const gaps = given.gaps ?? (await readGapPolicy(dirname(resolve(paths[0]!)), process.cwd()));
+  const options = { ...given, gaps };
   const checkMerged = (): Promise<readonly CheckedFile[]> => {
     const parts = paths.map((path) => ({ path, name: path }));
     return linearizeHistoriesInFile(mergedName(paths), { ...options, parts });
   };
   const files = await (options.merge === true ? checkMerged() : checkEach(paths, options));
   const runGaps = await separateFileGaps(files, { ...options, files: paths }, checkMerged);
-  return combineFileResults(files.map(withPage), runGaps, options.gaps);
+  return combineFileResults(files.map(withPage), runGaps, gaps);
 }
 
 async function checkEach(

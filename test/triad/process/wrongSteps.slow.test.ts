@@ -13,7 +13,6 @@ import { basename, join } from 'node:path';
 import { change } from 'bisim/recorder';
 import { expect, it, onTestFinished } from 'vitest';
 import { boundModel } from '../../../conformance/project/config/bindingFiles.ts';
-import { validateTraces } from '../../../conformance/checks/validate/validateTraces.ts';
 import { recorded } from '../../../src/recorded/membershipTrace/binding.ts';
 import { lower, type ModelStep } from '../../../src/recorded/membershipTrace/lower.ts';
 import { readGroups } from '../../../src/recorded/membershipTrace/rawSteps.ts';
@@ -22,6 +21,7 @@ import { writeRun } from '../../../src/recorded/membershipTrace/writeRun.ts';
 import { hasJava } from '../../toolkit/tlcPresent.ts';
 import { isLong } from '../../tier.ts';
 import { savedRecordings, unpackRecording } from './savedRecording.ts';
+import { validateTraces } from '../../toolkit/withoutConfig.ts';
 
 /**
  * The recorded scenario repeats its requests in each of these phases. Every written value begins

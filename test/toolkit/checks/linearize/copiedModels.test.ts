@@ -10,7 +10,6 @@ import {
   checkLinearizable,
   counter,
   kv,
-  linearizeFiles,
   modelNamed,
   queue,
   type LinearizeOptions,
@@ -27,6 +26,7 @@ import { toColumns } from '../../../../conformance/checks/linearize/columns.ts';
 import { generate, randomFrom, type Random } from './generator.ts';
 import { isLinearizableUnder } from './oracle.ts';
 import { isLong } from '../../../tier.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-copies-'));
 afterAll(() => rmSync(folder, { recursive: true }));

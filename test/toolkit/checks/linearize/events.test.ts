@@ -4,14 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import {
-  HistoryError,
-  kv,
-  linearizeFiles,
-  readHistoryFile,
-} from '../../../../conformance/history.ts';
+import { HistoryError, kv, readHistoryFile } from '../../../../conformance/history.ts';
 import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
 import type { FileResult, LinearizeOptions, Model } from '../../../../conformance/history.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-events-'));
 const file = join(folder, 'h');

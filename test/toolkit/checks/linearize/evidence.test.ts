@@ -14,7 +14,6 @@ import {
   checkStaleness,
   checkTransactions,
   kv,
-  linearizeFiles,
   modelNamed,
   set,
   type LinearizeOptions,
@@ -22,6 +21,7 @@ import {
   type Operation,
 } from '../../../../conformance/history.ts';
 import { calls, gapsOf, nothingCompared, timedOut, type Call } from './calls.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-evidence-'));
 afterAll(() => rmSync(folder, { recursive: true }));

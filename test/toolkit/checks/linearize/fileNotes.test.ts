@@ -2,8 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { linearizeFiles, type Operation } from '../../../../conformance/history.ts';
+import { type Operation } from '../../../../conformance/history.ts';
 import { calls, type Call } from './calls.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-notes-'));
 afterAll(() => rmSync(folder, { recursive: true }));

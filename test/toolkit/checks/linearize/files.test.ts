@@ -6,16 +6,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import {
-  createHistoryRecorder,
-  kv,
-  linearizeFiles,
-  readHistory,
-} from '../../../../conformance/history.ts';
+import { createHistoryRecorder, kv, readHistory } from '../../../../conformance/history.ts';
 import { resultText } from './resultText.ts';
 import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
 import type { Columns, Operation, ReadOptions } from '../../../../conformance/history.ts';
 import { generate, randomFrom } from './generator.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-history-'));
 afterAll(() => rmSync(folder, { recursive: true }));

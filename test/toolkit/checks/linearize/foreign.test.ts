@@ -7,9 +7,10 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { packTar } from 'modern-tar';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearizeFiles, readHistory } from '../../../../conformance/history.ts';
+import { readHistory } from '../../../../conformance/history.ts';
 import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
 import type { FileResult, LinearizeOptions, Operation } from '../../../../conformance/history.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-foreign-'));
 afterAll(() => rmSync(folder, { recursive: true }));

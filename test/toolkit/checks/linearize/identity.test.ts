@@ -5,8 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { checkLinearizable, linearizeFiles, readHistory } from '../../../../conformance/history.ts';
+import { checkLinearizable, readHistory } from '../../../../conformance/history.ts';
 import type { FileResult, Model, Operation } from '../../../../conformance/history.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-identity-'));
 afterAll(() => rmSync(folder, { recursive: true }));

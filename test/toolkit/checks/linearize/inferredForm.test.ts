@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isOpen } from '../../../../conformance/base/verdict/conclude.ts';
-import { initByKey, linearizeFiles } from '../../../../conformance/history.ts';
+import { initByKey } from '../../../../conformance/history.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 type Options = Parameters<typeof linearizeFiles>[1];
 /** An operation, the value of its call, that of its completion, and other fields of both events. */

@@ -4,11 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { initByKey, linearizeFiles } from '../../../../conformance/history.ts';
+import { initByKey } from '../../../../conformance/history.ts';
 import type { Operation } from '../../../../conformance/history.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import { seedOfTier } from '../../../tier.ts';
 import { calls } from './calls.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-first-'));
 afterAll(() => rmSync(folder, { recursive: true }));

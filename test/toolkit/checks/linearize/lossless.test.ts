@@ -8,9 +8,10 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { operationsOf } from '../../../../conformance/checks/linearize/columns.ts';
 import { readingGaps } from '../../../../conformance/checks/linearize/evidence.ts';
 import { HistoryFileError } from '../../../../conformance/checks/linearize/file/lineReader.ts';
-import { linearizeFiles, readHistory } from '../../../../conformance/history.ts';
+import { readHistory } from '../../../../conformance/history.ts';
 import { resultText } from './resultText.ts';
 import type { FileResult, LinearizeOptions } from '../../../../conformance/history.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-lossless-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -3,12 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { linearize } from '../../../../conformance/ui/commands/runLinearize.ts';
-import {
-  linearizeFiles,
-  type LinearizeOptions,
-  type Operation,
-} from '../../../../conformance/history.ts';
+import { type LinearizeOptions, type Operation } from '../../../../conformance/history.ts';
 import { calls, type Call } from './calls.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-planted-'));
 afterAll(() => rmSync(folder, { recursive: true }));

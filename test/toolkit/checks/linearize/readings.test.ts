@@ -8,7 +8,6 @@ import {
   checkLinearizable,
   checkStaleness,
   kv,
-  linearizeFiles,
   modelNamed,
   readHistoryFile,
   register,
@@ -17,6 +16,7 @@ import {
   type Operation,
 } from '../../../../conformance/history.ts';
 import { calls, gapsOf, timedOut, type Call } from './calls.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-readings-'));
 afterAll(() => rmSync(folder, { recursive: true }));

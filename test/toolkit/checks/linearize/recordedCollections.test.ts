@@ -4,9 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearizeFiles, readHistory } from '../../../../conformance/history.ts';
+import { readHistory } from '../../../../conformance/history.ts';
 import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
 import type { FileResult, LinearizeOptions } from '../../../../conformance/history.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-recorded-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearizeFiles } from '../../../../conformance/history.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-tagged-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { linearizeFiles, readHistoryFile } from '../../../../conformance/history.ts';
+import { readHistoryFile } from '../../../../conformance/history.ts';
 import type { FileResult } from '../../../../conformance/history.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-recorders-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -6,12 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import {
-  checkLinearizable,
-  kv,
-  linearizeFiles,
-  timelineHtml,
-} from '../../../../conformance/history.ts';
+import { checkLinearizable, kv, timelineHtml } from '../../../../conformance/history.ts';
 import type { Model, Operation } from '../../../../conformance/history.ts';
 import { toColumns } from '../../../../conformance/checks/linearize/columns.ts';
 import { showValue } from '../../../../conformance/base/text/showValue.ts';
@@ -29,6 +24,7 @@ import { isLinearizable } from './oracle.ts';
 import { isLong } from '../../../tier.ts';
 import { compileModel } from '../../../../conformance/checks/linearize/models/compileModel.ts';
 import { compileMachine } from '../../../../conformance/checks/linearize/models/stepMachine.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 function timelineDataOf(
   history: Operation[],

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
-  linearizeFiles,
   type LinearizeOptions,
   type Model,
   type Operation,
 } from '../../../../conformance/history.ts';
 import { calls, gapsOf, nothingCompared, timedOut } from './calls.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-writes-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -6,9 +6,9 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { createRecorder, change, modelValue } from '../../../../conformance/recorder.ts';
 import type { RecordedValues } from '../../../../conformance/recorder.ts';
-import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { Recordings, votingModel } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

@@ -6,18 +6,14 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { guardLines } from '../../../../conformance/report/text/rejectionText.ts';
-import {
-  createOracle,
-  StepRefused,
-  validateTraces,
-  type StepOracle,
-} from '../../../../conformance/index.ts';
+import { createOracle, StepRefused, type StepOracle } from '../../../../conformance/index.ts';
 import { modelFiles } from '../../../../conformance/project/config/bindingFiles.ts';
 import '../../../../conformance/vitest.ts';
 import { twoPhase } from '../../examples/twoPhase/binding.ts';
 import { begin, decide, prepare, readVote, type System } from '../../examples/twoPhase/twoPhase.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const { folder, writeModule } = createSpecFolder();
 

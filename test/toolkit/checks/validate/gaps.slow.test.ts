@@ -11,13 +11,13 @@ import { integerType } from '../../../../conformance/checks/types/tlaType.ts';
 import { TypedDecoder } from '../../../../conformance/checks/validate/decodeByType.ts';
 import { RunModel } from '../../../../conformance/checks/validate/runModel.ts';
 import {
-  validateTraces,
   type ValidateOptions,
   type ValidateOutcome,
 } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type { TlaValue } from '../../../../conformance/tla/value/value.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings, type Line } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

@@ -10,9 +10,9 @@ import {
   type BoundModel,
 } from '../../../../conformance/project/config/bindingFiles.ts';
 import { createRecorder } from '../../../../conformance/recorder.ts';
-import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings, votingModel } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

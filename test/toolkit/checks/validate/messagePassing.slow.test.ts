@@ -12,13 +12,13 @@ import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { rejectionLines } from '../../../../conformance/report/text/rejectionText.ts';
 import { coverageLines } from '../../../../conformance/report/text/rejectionText.ts';
 import {
-  validateTraces,
   type ValidationTarget,
   type ValidateOutcome,
 } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { validateIncrementally } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const { folder, writeModule } = createSpecFolder();
 

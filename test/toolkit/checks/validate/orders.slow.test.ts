@@ -10,7 +10,6 @@ import {
   type BoundModel,
 } from '../../../../conformance/project/config/bindingFiles.ts';
 import { createRecorder, type Recorder } from '../../../../conformance/recorder.ts';
-import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type {
   ValidatedTrace,
   ValidateOptions,
@@ -18,6 +17,7 @@ import type {
 import type { Binding } from '../../../../conformance/project/binding/binding.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { Recordings } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

@@ -4,13 +4,11 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import type { TlaType } from '../../../../conformance/checks/types/tlaType.ts';
 import { TypedDecoder } from '../../../../conformance/checks/validate/decodeByType.ts';
-import {
-  validateTraces,
-  type UnboundModel,
-} from '../../../../conformance/checks/validate/validateTraces.ts';
+import { type UnboundModel } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { modelValue, type TlaValue } from '../../../../conformance/tla/value/value.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings, validateIncrementally, type Line } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

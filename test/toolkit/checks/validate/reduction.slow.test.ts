@@ -12,10 +12,7 @@ import {
   findUnsupplied,
 } from '../../../../conformance/checks/validate/orders/unmatchable.ts';
 import type { RunModel } from '../../../../conformance/checks/validate/runModel.ts';
-import {
-  validateTraces,
-  type ValidateOutcome,
-} from '../../../../conformance/checks/validate/validateTraces.ts';
+import { type ValidateOutcome } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { EventReader } from '../../../../conformance/project/recording/eventReader.ts';
 import { mergeRun } from '../../../../conformance/project/recording/mergeRecordings.ts';
 import { isLong, seedOfTier } from '../../../tier.ts';
@@ -32,6 +29,7 @@ import {
   type Random,
 } from '../../../../bench/validate/nodeLogs.ts';
 import { Recordings } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

@@ -9,9 +9,9 @@ import { change, createRecorder, modelValue } from '../../../../conformance/reco
 import { validateReportSchema } from '../../../../conformance/results/schemas/validateReport.ts';
 import { runValidate } from '../../../../conformance/ui/commands/runValidate.ts';
 import type { ValidateFlags } from '../../../../conformance/ui/commands/validate.ts';
-import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings, votingModel } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

@@ -7,12 +7,12 @@ import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { createOracle } from '../../../../conformance/ui/library/createOracle.ts';
 import { rejectionLine } from '../../../../conformance/results/rejectionSummary.ts';
 import {
-  validateTraces,
   type ValidateOptions,
   type ValidateOutcome,
 } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { createSpecFolder } from '../../tla/spec/specFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const { folder, writeModule } = createSpecFolder();
 const plainCfg = 'INIT Init NEXT Next';

@@ -13,7 +13,6 @@ import {
 } from '../../../../conformance/checks/validate/matchTrace.ts';
 import { rejectionLines } from '../../../../conformance/report/text/rejectionText.ts';
 import {
-  validateTraces,
   type UnboundModel,
   type ValidateOptions,
   type ValidateOutcome,
@@ -21,6 +20,7 @@ import {
 import { randomFrom } from '../linearize/generator.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings, validateIncrementally, type Line } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 /** Action 0 is silent. `edges[action][state]` lists the successors. */
 type Edges = readonly (readonly (readonly number[])[])[];

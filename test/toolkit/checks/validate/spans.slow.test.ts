@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
-import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

@@ -8,12 +8,12 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { specFiles } from '../../../../conformance/project/config/specFiles.ts';
 import { createRecorder } from '../../../../conformance/recorder.ts';
 import { readTraces } from '../../../../conformance/checks/validate/readTraces.ts';
-import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type { ValidateOutcome } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type { MergedTrace } from '../../../../conformance/project/recording/mergeRecordings.ts';
 import { conclude } from '../../../../conformance/base/verdict/conclude.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings, type Line } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

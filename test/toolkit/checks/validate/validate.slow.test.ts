@@ -8,7 +8,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { boundModel } from '../../../../conformance/project/config/bindingFiles.ts';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
-import { validateTraces } from '../../../../conformance/checks/validate/validateTraces.ts';
 import type {
   ValidateOutcome,
   ValidateOptions,
@@ -21,6 +20,7 @@ import {
 } from '../../../../conformance/recorder.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { header, Recordings, Voting, votingModel, type Line } from './voting.ts';
+import { validateTraces } from '../../withoutConfig.ts';
 
 const recordings = new Recordings();
 afterAll(() => recordings.remove());

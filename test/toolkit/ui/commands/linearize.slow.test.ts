@@ -12,10 +12,10 @@ import { checkLinearizable, kv } from '../../../../conformance/history.ts';
 import { searchLinearizableAsync } from '../../../../conformance/checks/linearize/linearizability.ts';
 import type { Model, Operation, Switches } from '../../../../conformance/history.ts';
 import { readHistoryFile } from '../../../../conformance/checks/linearize/file/historyFile.ts';
-import { linearizeFiles } from '../../../../conformance/ui/library/linearizeFiles.ts';
 import { searchLinearizableYielding } from '../../../../conformance/checks/linearize/linearizability.ts';
 import { allOn } from '../../../../conformance/checks/linearize/search/switches.ts';
 import { linearizeReportSchema } from '../../../../conformance/results/schemas/linearizeReport.ts';
+import { linearizeFiles } from '../../withoutConfig.ts';
 
 const histories = fileURLToPath(new URL('../../checks/linearize/histories/', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'bisim-linearize-'));
