@@ -3,9 +3,10 @@
  * to its successor. In a config it is an error, since accepting the successor may accept more.
  */
 import type { BaselineEntry } from './baseline.ts';
+import type { GapId } from './gapKinds.ts';
 
 /** The ids that were merged into each of today's. */
-const mergedIds: Readonly<Record<string, readonly string[]>> = {
+const mergedIds: Readonly<Partial<Record<GapId, readonly string[]>>> = {
   'nothing-checked': [
     'unchecked-binding',
     'unchecked-history',
@@ -47,8 +48,8 @@ const mergedIds: Readonly<Record<string, readonly string[]>> = {
   'action-never-taken': ['action-not-shown-enabled'],
   'ignored-setting': ['ignored-constant'],
   'tlc-only': ['unconfirmed-liveness'],
-  'unchecked-combination': ['combination-liveness'],
-  'fixed-constant': ['not-inductive-elsewhere', 'undecided-instance', 'hidden-assumption'],
+  'unchecked-liveness': ['combination-liveness'],
+  'fixed-constant': ['not-inductive-elsewhere', 'hidden-assumption'],
   'behind-failure': ['often-waived'],
   'waived-failure': ['waived-check', 'run-cut-short'],
   'unrun-code': ['unreached-mutant'],
@@ -58,7 +59,7 @@ const mergedIds: Readonly<Record<string, readonly string[]>> = {
   'no-schedule-bound': ['unvisited-states'],
   'excused-result': ['conflicting-answers'],
   'excused-error': ['undeclared-conflict'],
-  'unchecked-final-state': ['variable-unchecked-after-fault'],
+  'unchecked-final-state': ['variable-unchecked-after-fault', 'uncompared-results'],
   'unscheduled-step': ['unscheduled-callback', 'unscheduled-commit', 'unawaited-store-call'],
   'unguarded-connection': ['unguarded-child'],
   'unfired-timers': ['pending-timer'],
@@ -91,7 +92,14 @@ const mergedIds: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** For an id that now blocks, the id of those of its gaps that a baseline may still carry. */
-const splitIds: ReadonlyMap<string, string> = new Map([['skipped-check', 'recorded-graph']]);
+const splitIds: ReadonlyMap<string, GapId> = new Map([
+  ['ignored-result', 'unread-reply'],
+  ['initial-states-only', 'ineffective-formula'],
+  ['skipped-check', 'recorded-graph'],
+  ['truncated-trace', 'untaken-edges'],
+  ['unchecked-property', 'unchecked-liveness'],
+  ['untaken-action', 'untaken-edges'],
+]);
 
 /** For a former id whose gaps had no name, the name that now tells them from its successor's others. */
 const givenNames: ReadonlyMap<string, string> = new Map([
@@ -105,6 +113,7 @@ const givenNames: ReadonlyMap<string, string> = new Map([
 ]);
 
 const isAnError = 'what it reported is now an error';
+const isUnused = 'nothing reports it any more';
 
 /** What became of the ids that have no successor. */
 const removedIds: Readonly<Record<string, string>> = {
@@ -114,17 +123,27 @@ const removedIds: Readonly<Record<string, string>> = {
   'nothing-to-mutate': isAnError,
   'no-tours': isAnError,
   'code-without-binding': isAnError,
-  'overridden-constant': "the cfg's value is now the one that is checked",
+  'overridden-constant':
+    "the cfg's value is now checked, unless a recorded spec has `runConstants`",
   'equivalent-mutant': 'such mutants are now only counted',
   'invalid-mutant': 'such mutants are now only counted',
   'unsplit-statements': 'it is a limit of every search, which the manual states',
   'unscheduled-waiters': 'it is a limit of every search, which the manual states',
-  'bounded-control': 'nothing reports it',
-  'no-goals': 'nothing reports it',
+  'undecided-instance': isUnused,
+  'bounded-control': isUnused,
+  'no-goals': isUnused,
+  'discarded-result': isUnused,
+  'excused-failure': isUnused,
+  'guard-in-binding': isUnused,
+  'memoized-steps': isUnused,
+  'order-of-sets': isUnused,
+  'shadowed-name': isUnused,
+  'uncalled-code': isUnused,
+  'unobserved-field': isUnused,
 };
 
 const successorOf = (id: string): string | undefined =>
-  Object.keys(mergedIds).find((successor) => mergedIds[successor]!.includes(id));
+  Object.entries(mergedIds).find(([, former]) => former.includes(id))?.[0];
 
 export function migratedEntry(entry: BaselineEntry): BaselineEntry {
   const id = successorOf(entry.id) ?? splitIds.get(entry.id);

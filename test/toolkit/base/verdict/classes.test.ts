@@ -9,8 +9,7 @@ const claims: Claim[] = [
 ];
 
 it.each([
-  ['a fact', gap('ignored-field', 'text'), 'unknown', 'Gaps that prevent a pass'],
-  ['a fact that is only suspected', gap('ignored-field', 'text', { isNote: true }), 'ok', 'Notes'],
+  ['a fact', gap('unchecked-action', 'text'), 'unknown', 'Gaps that prevent a pass'],
   ['a note', gap('tlc-only', 'text'), 'ok', 'Notes'],
   ['declared scope', gap('hidden-variable', 'text'), 'ok', 'Accepted gaps'],
 ])('concludes and shows %s in a strict project', (_, found, verdict, title) => {
@@ -19,10 +18,10 @@ it.each([
 });
 
 it("keeps a project's reason for declared scope, and misses only acceptances of facts", () => {
-  const accept = { 'no-spec': 'mine', 'tlc-only:A': 'a', 'unread-value': 'b', tautology: 'c' };
+  const accept = { 'no-spec': 'mine', 'tlc-only:A': 'a', 'suspect-input': 'b', 'no-property': 'c' };
   const { gaps } = conclude({ claims, gaps: [gap('no-spec', 'text')] }, { accept });
   expect(gaps).toMatchObject([{ accepted: 'mine' }]);
-  expect(unusedAcceptances([], { accept })).toEqual(['tautology']);
+  expect(unusedAcceptances([], { accept })).toEqual(['no-property']);
 });
 
 it('accepts a gap of this repository only by name', () => {

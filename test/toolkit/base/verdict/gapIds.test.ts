@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { formerIdAdvice } from '../../../../conformance/base/verdict/formerIds.ts';
 import { gapKinds } from '../../../../conformance/base/verdict/gapKinds.ts';
 import { fuzzGaps } from '../../../../conformance/base/verdict/gaps/fuzz.ts';
 import { readRepository } from '../../../repository/rules/fileSet.ts';
@@ -27,4 +28,10 @@ it('has no gap that nothing reports', { tags: 'slow' }, () => {
 it('names the setting beside each flag of fuzz, since verify shows the same advice', () => {
   const bareFlag = /(?<!bisim fuzz )--(steps|depth|reach)/;
   expect(Object.values(fuzzGaps).filter(({ next }) => bareFlag.test(next))).toEqual([]);
+});
+
+it('has at most 150 ids, none of which is also a former one', () => {
+  const ids = Object.keys(gapKinds);
+  expect(ids.length).toBeLessThanOrEqual(150);
+  expect(ids.filter((id) => formerIdAdvice(id) !== undefined)).toEqual([]);
 });

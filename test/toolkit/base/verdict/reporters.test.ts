@@ -129,7 +129,7 @@ describe('the brief conclusion', () => {
   });
 
   it('separates the gaps that prevent a pass from the others', () => {
-    const gaps = [gap('ignored-field', 'harmless'), gap('unfinished', 'timed out')];
+    const gaps = [gap('unchecked-action', 'harmless'), gap('unfinished', 'timed out')];
     expect(
       briefConclusionText(conclude({ claims: [claim], gaps }), exitCodes.inconclusive),
     ).toMatch(

@@ -6,6 +6,7 @@ import {
   type GapId,
   type GapKind,
 } from '../../../../conformance/base/verdict/gapKinds.ts';
+import { acceptanceProblem } from '../../../../conformance/base/verdict/gapPolicy.ts';
 import { gapPolicySchema } from '../../../../conformance/config.ts';
 import { rejectInvalidOptions } from '../../../../conformance/project/config/libraryOptions.ts';
 
@@ -34,12 +35,33 @@ it('refuses to accept an id that does not exist', () => {
   expect(() => conclude(passWith(), { accept })).toThrow('there is no gap');
 });
 
-it('accepts a gap only by its own id', () => {
-  const policy = gapPolicySchema.parse({ strict: true, accept: { 'bypassed-override': 'meant' } });
-  expect(conclude(passWith('partial-override'), policy).exitCode).toBe(4);
+it.each([
+  ['tautology:Inv', 'it is now part of "ineffective-formula"'],
+  ['no-restarts', 'part of "event-never-happened", with the name "restart"'],
+  ['repeated-constant', 'is now an error, so delete this key'],
+])('refuses to accept the former id %s, and says what to write', (key, advice) => {
+  expect(acceptanceProblem(key)).toContain(advice);
+  expect(() => conclude(passWith(), { accept: { [key]: 'safe' } })).toThrow(advice);
 });
 
-describe('a fatal gap that rests on a guess', () => {
+it('is inconclusive without a config on every kind of blocking gap, until it is accepted', () => {
+  const blocking = Object.entries<GapKind>(gapKinds).filter(
+    ([, kind]) => kind.class === 'blocking',
+  );
+  for (const [id] of blocking) {
+    expect(conclude(passWith(id)).exitCode, id).toBe(4);
+    expect(conclude(passWith(id), { strict: true, accept: { [id]: 'meant' } }).exitCode, id).toBe(
+      0,
+    );
+  }
+});
+
+it('accepts a gap only by its own id', () => {
+  const policy = gapPolicySchema.parse({ strict: true, accept: { 'bypassed-override': 'meant' } });
+  expect(conclude(passWith('replaced-definition'), policy).exitCode).toBe(4);
+});
+
+describe('a blocking gap', () => {
   const accept = { 'bypassed-override': 'meant' };
 
   it.each([false, true])('fails with strict: %s unless it is accepted', (strict) => {

@@ -94,9 +94,17 @@ describe.skipIf(!hasJava)('the raft rules', { timeout: 60_000 }, () => {
   it('names what it skips with the missing fields, and ignores fields that no rule reads', async () => {
     const rules = await load('raft', 'term role log load');
     expect(rules.names).toEqual(['OneLeader', 'LogMatching', 'TermGrows']);
-    expect(rules.skipped).toContainEqual({ name: 'OnQuorum', fields: ['commit'] });
-    expect(rules.skipped).toContainEqual({ name: 'NextAboveMatch', fields: ['match', 'next'] });
-    expect(rules.skipped).toContainEqual({ name: 'GoalCommittedWrite', fields: ['commit'] });
+    expect(rules.skipped).toContainEqual({ name: 'OnQuorum', fields: ['commit'], isShipped: true });
+    expect(rules.skipped).toContainEqual({
+      name: 'NextAboveMatch',
+      fields: ['match', 'next'],
+      isShipped: true,
+    });
+    expect(rules.skipped).toContainEqual({
+      name: 'GoalCommittedWrite',
+      fields: ['commit'],
+      isShipped: true,
+    });
     expect([...rules.goals.keys()]).toEqual(['GoalLeaderChange']);
     expect(run(rules, [['a', { load: 0.5 }]])).toEqual([]);
   });
@@ -217,8 +225,12 @@ GoalTwoRestarts == restarts = 2`;
 
   it('has its fields derived through calls and sets of views', async () => {
     const { skipped } = await loadOwn(cfg, 'term');
-    expect(skipped).toContainEqual({ name: 'SmallItems', fields: ['queue'] });
-    expect(skipped).toContainEqual({ name: 'IdleAfterRestart', fields: ['status'] });
+    expect(skipped).toContainEqual({ name: 'SmallItems', fields: ['queue'], isShipped: false });
+    expect(skipped).toContainEqual({
+      name: 'IdleAfterRestart',
+      fields: ['status'],
+      isShipped: false,
+    });
   });
 
   it('reports a rule that cannot be evaluated as an error, not as a violation', async () => {
