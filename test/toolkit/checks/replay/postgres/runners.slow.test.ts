@@ -46,7 +46,8 @@ const applications = {
 type Name = keyof typeof applications;
 
 const expectedResults: Record<Name, RegExp> = {
-  correct: /^ok$/,
+  // Its child processes cannot be fully guarded.
+  correct: /prevent a pass.*\n +\[unguarded-connection\]/,
   timer: /at timer\.js:4.*stopped/,
   timerByQuery: /at timerByQuery\.js:4.*its query writes/,
   timerByChild: /at timerByChild\.js:4.*stopped/,
@@ -171,7 +172,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
   it.each(allNames)('is unchanged by the command: %s', { tags: 'full' }, async (name) => {
     const args = [join(root, 'dist/conformance/cli.js'), 'replay', `${name}Races.js`, '--steps=20'];
     const { exitCode, all } = await node(writeProject({}), args);
-    expect(exitCode, all).toBe(name === 'correct' ? 0 : 2);
+    expect(exitCode, all).toBe(name === 'correct' ? 4 : 2);
     if (name !== 'correct') expect(all.replaceAll(/\s+/g, ' ')).toMatch(expectedResults[name]);
   });
 
@@ -270,7 +271,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
         expect(exitCode, all).toBe(0);
         return readFileSync(join(cwd, 'result.txt'), 'utf8');
       };
-      expect(await resultOf('await write()')).toMatch(/^\["ok".*that a concurrent test used/);
+      expect(await resultOf('await write()')).toMatch(/^\["unknown".*that a concurrent test used/);
       expect(await resultOf('setTimeout(() => isRunning && write())')).toMatch(/it was stopped/);
       // The timer's statement waits for the pool's only client, and so is sent when the test releases that.
       const releases = `{ const client = await pool.connect();
@@ -459,8 +460,8 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     const own = await node(cwd, ['a.js', './own.js']);
     const ownChild = await node(cwd, ['a.js', './ownChild.js']);
     await server().query('DROP DATABASE spare');
-    expect(own.all).toBe('ok');
-    expect(ownChild.all).toBe('ok');
+    expect(own.all).toBe('unknown');
+    expect(ownChild.all).toBe('unknown');
     expect((await node(cwd, ['a.js', './realChild.js'])).all).toMatch(/Child\.js:5.*stopped/);
     expect((await node(cwd, ['a.js', './real.js'])).all).toMatch(/real\.js:5.*it was stopped/);
   });
