@@ -17,7 +17,12 @@ function itemsOf(body: string): GapItem[] {
 }
 
 const keysOf = (body: string): string[] => itemsOf(body).map(({ content }) => content);
-const firstSiteOf = (body: string): GapItem['site'] => itemsOf(body)[0]!.site;
+
+/** The part of the site that identifies the branch. */
+function firstSiteOf(body: string): GapItem['site'] {
+  const { functionSyntax: _, ...site } = itemsOf(body)[0]!.site!;
+  return site;
+}
 
 it.each([
   'if (full) return;',

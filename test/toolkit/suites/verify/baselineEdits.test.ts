@@ -42,7 +42,7 @@ describe.each([
   ['of release 0.5.0', false],
 ])('an unrun branch in a baseline %s', (_title, hasSite) => {
   it.each([
-    ['is left alone if it is moved', inFunction('wait();', unrun), []],
+    ['is left alone if its function is moved', `wait();\n${inFunction(unrun)}`, []],
     ['is checked if it runs', inFunction(guard), ['checked']],
     ['is changed if it is deleted', inFunction('wait();'), ['changed']],
     ['is changed if it runs under another condition', inFunction('if (a) return;'), ['changed']],
@@ -65,6 +65,7 @@ it.each([
     ['if (a &&', 'b &&', 'c) return; // unrun'],
     ['if (a &&', 'c) return; // unrun'],
   ],
+  ['is moved below the write that it guards', [unrun, 'write();'], ['write();', unrun]],
   ['is moved behind a return', [unrun, 'return 1;'], ['return 1;', unrun]],
   ['is put under a further condition', [unrun], ['if (a) {', unrun, '}']],
   [
@@ -116,12 +117,18 @@ it.each([
   ['has its name in another block', ['if (a) {', 'const closed = X;', '}', unrun]],
   ['is taken from the same object', ['const { closed, X } = gate;', unrun]],
   ['is assigned after it', ['let closed = a;', unrun, 'closed = X;']],
-])('leaves an unrun branch alone after an edit of a variable that %s', async (_title, lines) => {
-  const listed = entriesOf(runOf(inFunction(...lines)).gaps);
-  const after = runOf(inFunction(...lines).replace('X', 'Y'));
-  expect(listed).toHaveLength(1);
-  expect((await fatesOf(listed, after, after.root)).changed).toEqual([]);
-});
+])(
+  "keeps a stored branch without its function's syntax after an edit of a variable that %s",
+  async (_title, lines) => {
+    const listed = entriesOf(runOf(inFunction(...lines)).gaps).map((entry) => ({
+      ...entry,
+      site: { syntax: entry.site!.syntax },
+    }));
+    const after = runOf(inFunction(...lines).replace('X', 'Y'));
+    expect(listed).toHaveLength(1);
+    expect((await fatesOf(listed, after, after.root)).changed).toEqual([]);
+  },
+);
 
 describe('the functions of a baseline', () => {
   const called = 'on(() => a);';

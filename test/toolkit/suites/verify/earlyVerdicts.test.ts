@@ -97,9 +97,10 @@ it('gives no verdict after an interruption', () => {
   expect(verdictsAfter(endings, { interruptedAt: 1 })).toEqual(['Failover: ok', '']);
 });
 
-it('fails a protocol that never reaches an action, even if another one is undecided', () => {
+it('passes a protocol that never reaches an action, unless the project is strict', () => {
   const endings = [checked(small, reaching(0)), checked(lease, { verdict: 'unknown' })];
-  expect(verdictsAfter(endings)).toEqual(['paxos: failed', 'Failover: inconclusive']);
+  expect(verdictsAfter(endings)).toEqual(['paxos: ok', 'Failover: inconclusive']);
+  expect(verdictsAfter(endings, { gaps: { strict: true } })[0]).toBe('paxos: inconclusive');
 });
 
 it("applies the policy to the gaps that a protocol's models share", () => {

@@ -6,6 +6,7 @@ import type { Model, Mutant, Project } from '../../../../conformance/project/con
 import type { Tier, TierSelection } from '../../../../conformance/base/limits/tiers.ts';
 import type { VerifyRun } from '../../../../conformance/results/verify/verifyRun.ts';
 import { formatVerifyReport } from '../../report/verifyTerminal.ts';
+import { isOpen } from '../../../../conformance/base/verdict/conclude.ts';
 import { gap } from '../../../../conformance/base/verdict/findings.ts';
 import { plan, type PlanOptions } from '../../../../conformance/suites/verify/plan.ts';
 import { summarize } from '../../../../conformance/suites/verify/summary.ts';
@@ -165,12 +166,15 @@ function reportOf(
   });
 }
 
+const unreachedIn = ({ gaps = [] }: ReturnType<typeof summarize>): string[] =>
+  gaps.filter((each) => each.id === 'unchecked-action' && isOpen(each)).map(({ text }) => text);
+
 describe('the report', () => {
   it('calls no action unreached if the run was interrupted', () => {
-    const problemsIf = (interrupted: boolean) =>
-      reportOf('first', { Tiny: tiny.bound![0]! }, project, undefined, interrupted).problems;
-    expect(problemsIf(false)).toHaveLength(1);
-    expect(problemsIf(true)).toEqual([]);
+    const unreachedIf = (interrupted: boolean) =>
+      unreachedIn(reportOf('first', { Tiny: tiny.bound![0]! }, project, undefined, interrupted));
+    expect(unreachedIf(false)).toHaveLength(1);
+    expect(unreachedIf(true)).toEqual([]);
   });
 
   it('warns once of a premise that holds in none of the models that check it', () => {
@@ -241,21 +245,23 @@ describe('the report', () => {
     );
   });
 
-  it('fails if the first tier misses an action that only a larger model reaches', () => {
-    expect(reportOf('fast', { Tiny: 'Tick' }).verdict).toBe('ok');
-    expect(verifyJson(reportOf('first', { Tiny: 'Tick' })).problems).toEqual([
+  it('has a gap if the first tier misses an action that only a larger model reaches', () => {
+    expect(unreachedIn(reportOf('fast', { Tiny: 'Tick' }))).toEqual([]);
+    expect(unreachedIn(reportOf('first', { Tiny: 'Tick' }))).toEqual([
       expect.stringContaining('Tick: never enabled in the first tier of Lock'),
     ]);
   });
 
-  it('fails if the first tier reaches only the action of the same name in another spec', () => {
+  it('has a gap if the first tier reaches only the action of the same name in another spec', () => {
     const models = [...project.models, modelOf('Lease', 'first', 'Lease')];
-    expect(reportOf('first', { Lease: 'Tick' }, { ...project, models }).verdict).toBe('violation');
+    expect(unreachedIn(reportOf('first', { Lease: 'Tick' }, { ...project, models }))).toHaveLength(
+      1,
+    );
   });
 
-  it('of the rest fails only for an action that is not left to the first tier', () => {
-    expect(reportOf('rest', { Usual: 'Tick' }).verdict).toBe('ok');
-    expect(reportOf('rest', { Queue: 'Tick' }).verdict).toBe('violation');
+  it('of the rest has a gap only for an action that is not left to the first tier', () => {
+    expect(unreachedIn(reportOf('rest', { Usual: 'Tick' }))).toEqual([]);
+    expect(unreachedIn(reportOf('rest', { Queue: 'Tick' }))).toHaveLength(1);
   });
 });
 
@@ -281,10 +287,10 @@ describe('shards', () => {
   });
 
   it('find an action that no model of a directory reaches', () => {
-    const verdicts = [0, 1, 2].map(
-      (index) => reportOf('fast', { Queue: 'Tick' }, project, { index, count: 3 }).verdict,
+    const unreached = [0, 1, 2].flatMap((index) =>
+      unreachedIn(reportOf('fast', { Queue: 'Tick' }, project, { index, count: 3 })),
     );
-    expect(verdicts.filter((verdict) => verdict === 'violation')).toHaveLength(1);
+    expect(unreached).toHaveLength(1);
   });
 
   it('divide the unreplayed models of a directory only if a shard would be empty', () => {
