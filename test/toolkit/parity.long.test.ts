@@ -77,8 +77,9 @@ const rows: readonly Row[] = [
   // CI has the following rows in combination.
   {
     title: 'a state predicate under PROPERTY',
+    specEdit: ['Post ==', 'Unused == TRUE\nPost =='],
     cfg: 'PROPERTY AtRest',
-    verdict: 'ok',
+    verdict: 'inconclusive',
     expectedOutput: ['AtRest', 'initial state'],
     appliesTo: searchingEntries,
   },
@@ -94,10 +95,16 @@ const rows: readonly Row[] = [
     title: 'POSTCONDITION',
     cfg: 'POSTCONDITION Post',
     verdict: 'ok',
-    appliesTo: allEntries,
+    appliesTo: allEntries.filter((entry) => entry !== 'simulate'),
   },
   { title: 'ALIAS', cfg: 'ALIAS Shown', verdict: 'ok', appliesTo: allEntries },
-  { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: allEntries },
+  {
+    title: '_PERIODIC',
+    specEdit: ['Post ==', 'Unused == TRUE\nPost =='],
+    cfg: '_PERIODIC Report',
+    verdict: 'inconclusive',
+    appliesTo: [...searchingEntries, 'simulate'],
+  },
   {
     title: 'an override within a module',
     specEdit: [

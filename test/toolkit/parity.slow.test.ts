@@ -1,7 +1,6 @@
 /**
  * The same input gets the same verdict, warnings and diagnosis from every entry point of the
- * toolkit: each command, the Vitest suite and the library. The only exceptions are those of
- * `expectedExit` in paritySuite.ts, which docs/bisim/gaps.md explains.
+ * toolkit: each command, the Vitest suite and the library. Only Vitest's exit code differs.
  *
  * Each row changes a small project. parity.long.test.ts has further rows of the same kinds.
  */
@@ -69,12 +68,12 @@ const rows: readonly Row[] = [
     appliesTo: ['check', ...goalEntries, 'libraryValue'],
   },
   {
-    title: 'edges that the code cannot reach',
+    title: 'an action that the code cannot reach',
     isDeferred: true,
     ignored: ['Raise'],
     specEdit: ['Init == level = 0', 'Init == level = 1'],
     initialLevel: 1,
-    verdict: 'ok',
+    verdict: 'inconclusive',
     appliesTo: ['replay', 'verify', 'vitest', 'library'],
   },
   {
@@ -105,7 +104,7 @@ const rows: readonly Row[] = [
     isDeferred: true,
     specEdit: ['Post ==', 'Vacuous == level > 3 => level = 9\nPost =='],
     cfg: 'PROPERTY AtRest\nINVARIANT Vacuous',
-    verdict: 'ok',
+    verdict: 'inconclusive',
     expectedOutput: [
       'AtRest',
       'initial state',
@@ -115,11 +114,20 @@ const rows: readonly Row[] = [
     appliesTo: searchingEntries,
   },
   {
-    title: 'POSTCONDITION, ALIAS and _PERIODIC',
+    title: 'POSTCONDITION and ALIAS',
     isDeferred: true,
-    cfg: 'POSTCONDITION Post\nALIAS Shown\n_PERIODIC Report',
+    cfg: 'POSTCONDITION Post\nALIAS Shown',
     verdict: 'ok',
-    appliesTo: ['check', 'replay', 'simulate', 'types', 'validate', 'explore'],
+    appliesTo: ['check', 'replay', 'types', 'validate', 'explore'],
+  },
+  {
+    title: 'a section of the cfg that no checker evaluates',
+    isDeferred: true,
+    specEdit: ['Post ==', 'Typed == TRUE\nPost =='],
+    cfg: 'TYPE Typed',
+    verdict: 'inconclusive',
+    expectedOutput: ['TYPE'],
+    appliesTo: ['check', 'replay', 'simulate'],
   },
   {
     title: 'a false POSTCONDITION',

@@ -129,21 +129,12 @@ export const engineOnlyProperty: Row = {
   title: 'a property that only the engine evaluates',
   specEdit: ['Post ==', 'Searching == [](level < 9 => [](TLCGet("queue") >= 0))\nPost =='],
   cfg: 'PROPERTY Searching',
-  verdict: 'ok',
+  verdict: 'inconclusive',
   appliesTo: searchingEntries,
 };
 
-function expectedExit({ title, verdict, raise: faultyRaise }: Row, entry: EntryPoint): number {
-  const requiresFullCoverage = entry === 'verify' || entry === 'vitest';
-  const incompleteCoverageTitles = [
-    'an action that is never enabled',
-    'edges that the code cannot reach',
-  ];
-  if (requiresFullCoverage && incompleteCoverageTitles.includes(title)) return 1;
+function expectedExit({ verdict }: Row, entry: EntryPoint): number {
   if (entry === 'vitest') return verdict === 'ok' ? 0 : 1;
-  const requiresPassingBaseline =
-    entry === 'mutate' || (!faultyRaise && ['replay', 'library', 'libraryValue'].includes(entry));
-  if (requiresPassingBaseline && verdict === 'violation') return 2;
   return verdictExits[verdict];
 }
 

@@ -84,7 +84,7 @@ function isCommonPart(
   whole: ExportedBinding['binding'],
 ): boolean {
   const isKept = ([field, value]: [string, unknown]): boolean =>
-    field === 'name' || Reflect.get(whole, field) === value;
+    field === 'name' || field === 'args' || Reflect.get(whole, field) === value;
   return !hasSpec(part) && hasSpec(whole) && Object.entries(part).every(isKept);
 }
 

@@ -30,12 +30,15 @@ export async function pendingTimers(signal: AbortSignal): Promise<void> {
 
 /** The user's modules may keep the process alive after the report. It ends at their first error. */
 export function endProcess(earlierError: Error | undefined): void {
+  let { exitCode } = process;
+  // They may also set an exit code of their own, as in a handler of `beforeExit`.
+  process.on('exit', () => (process.exitCode = exitCode));
   let hasFailed = false;
   const fail = ({ message }: Error): void => {
     if (hasFailed) return;
     hasFailed = true;
-    if (!process.exitCode) {
-      process.exitCode = exitCodes.inconclusive;
+    if (!exitCode) {
+      exitCode = exitCodes.inconclusive;
       process.stderr.write(`bisim: the result above does not stand, because ${message}\n`);
     }
     flushThenExit();

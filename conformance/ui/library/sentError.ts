@@ -4,6 +4,7 @@ import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { ModelUndecided } from '../../base/errors/modelUndecided.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { ViolationError } from '../../base/errors/violationError.ts';
 import { BindingError } from '../../project/binding/binding.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
@@ -19,6 +20,7 @@ const errorClasses = [
   SpecError,
   ValueError,
   EnvironmentError,
+  ViolationError,
   UsageError,
   RangeError,
   SyntaxError,

@@ -89,15 +89,16 @@ function toBeLinearizable(
   this: MatcherState,
   received: unknown,
   model: string | HistoryModel = 'kv',
-  { form }: { readonly form?: HistoryForm } = {},
+  options: { readonly form?: HistoryForm } = {},
 ): MatcherResult {
+  rejectUnknownOptions('toBeLinearizable', options, ['form']);
   if (!Array.isArray(received)) {
     throw new ConformanceError('expected a history: an array of operations (bisim/history)');
   }
   const history = received as readonly Operation[];
   if (history.length === 0)
     throw new ConformanceError('the history has no operations: nothing was checked');
-  const result = modelFindings('linearizable', history, historyModelOf(model), { form });
+  const result = modelFindings('linearizable', history, historyModelOf(model), options);
   if (verdictBeforePolicy(result) === 'unknown')
     throw new ConformanceError(historyText(concluded(result, {})));
   if (result.verdict === 'ok' && result.gaps.length > 0 && !this.isNot)

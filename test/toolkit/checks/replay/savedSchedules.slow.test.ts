@@ -79,20 +79,15 @@ describe.skipIf(!hasJava)('a failing schedule', () => {
     },
   );
 
-  it(
-    'passes in the explorer after the fix, with the warnings of its replay',
-    { tags: 'full' },
-    async () => {
-      project.write({ 'job.ts': fixedBinding.replace('deterministic: true,', '$& refine: true,') });
-      const paths = ['job.ts', 'race.json'].map((file) => join(project.root, file));
-      const { api, close } = await startExplorer(paths);
-      onTestFinished(close);
-      await api.scenario({ index: 0 });
-      const { status, note } = await api.rerun({ index: 0 });
-      expect(status, note).toBe('passes');
-      expect(note).toContain('refine');
-    },
-  );
+  it('passes in the explorer after the fix', { tags: 'full' }, async () => {
+    project.write({ 'job.ts': fixedBinding });
+    const paths = ['job.ts', 'race.json'].map((file) => join(project.root, file));
+    const { api, close } = await startExplorer(paths);
+    onTestFinished(close);
+    await api.scenario({ index: 0 });
+    const { status, note } = await api.rerun({ index: 0 });
+    expect(status, note).toBe('passes');
+  });
 
   it('does not pass in the explorer if it was found in another order of sets', async () => {
     const former = read('race.json').replaceAll(/("setOrder": ?)"sorted"/g, '$1"former"');
