@@ -4,20 +4,40 @@
  * takes its place.
  *
  * A store also takes transactions, updaters and listeners, which must run at once and must never get
- * an error. A callback is therefore a reply only if both of these are seen:
+ * an error. A callback is therefore a reply only if all of these are seen:
  *
  * - The code ignores the promise that the wrapper returns, so the callback is its only source of news.
+ * - The method has returned, and not with a promise. An updater runs before the method's work ends.
  * - The store passes it an error, `null` or nothing first.
+ * - It gets a value after that, or else it is called once and not by another method, as a listener is.
  */
 import { realTimers } from './realTimers.ts';
 
-/** How a method has used the callbacks of calls that nothing awaited. `other` is final. */
-export type CallbackUse = 'error-first' | 'silent' | 'other';
+/**
+ * How a method has used the callbacks of calls that nothing awaited yet. `other` is final, unless the
+ * code awaits such a call after all, which is `awaited`.
+ */
+export type CallbackUse = 'error-first' | 'silent' | 'other' | 'awaited';
 
+type Method = (...args: unknown[]) => unknown;
 type Delivery = (values: unknown[]) => unknown;
 
 /** An external store that takes longer to call a new kind of callback may have taken a listener. */
 const silenceMs = 500;
+
+let runningMethodCount = 0;
+
+/** Returns a method of a store that lets replies know while it is on the stack. */
+export function tracked(method: Method): Method {
+  return (...args) => {
+    runningMethodCount += 1;
+    try {
+      return method(...args);
+    } finally {
+      runningMethodCount -= 1;
+    }
+  };
+}
 
 /** Knows whether any code waits for it. */
 export class WatchedPromise extends Promise<unknown> {
@@ -36,9 +56,9 @@ export class WatchedPromise extends Promise<unknown> {
 
 export class CallbackReply {
   isAwaited = false;
-  /** The method returns a promise, so a callback without arguments is the body of a transaction. */
   hasPromise = false;
-  /** Nobody has declared that the method reaches the store, so such a callback may be a listener. */
+  hasReturned = false;
+  /** Nobody has declared that the method reaches the store, so a callback without arguments may be a listener. */
   isOfHandle = false;
   /** The arguments with which the store first called a callback. */
   values: readonly unknown[] | undefined;
@@ -55,12 +75,13 @@ export class CallbackReply {
   ) {}
 
   get isErrorFirst(): boolean {
-    return !this.isAwaited && this.uses.get(this.method) === 'error-first';
+    return !this.isAwaited && !this.hasPromise && this.uses.get(this.method) === 'error-first';
   }
 
   /** Whether a fault would reach the code. */
   get canFail(): boolean {
-    return this.isAwaited || this.hasPromise || this.isErrorFirst;
+    if (this.isAwaited || this.isErrorFirst) return true;
+    return this.hasPromise && this.uses.get(this.method) !== 'other';
   }
 
   /** What the store has answered, if it did so through the callback. */
@@ -73,7 +94,11 @@ export class CallbackReply {
   /** Returns the promise for the code, and sets `isAwaited` within a microtask of its use. */
   watch(work: Promise<unknown>): Promise<unknown> {
     const watched = new WatchedPromise((resolve, reject) => void work.then(resolve, reject));
-    watched.onAwaited = () => void (this.isAwaited = true);
+    watched.onAwaited = () => {
+      this.isAwaited = true;
+      if (this.values && this.uses.get(this.method) === 'other')
+        this.uses.set(this.method, 'awaited');
+    };
     return watched;
   }
 
@@ -82,7 +107,10 @@ export class CallbackReply {
     if (this.isAwaited) return false;
     const isFirst = this.values === undefined;
     this.values ??= values;
-    const isReply = this.#learn(callback === this.callback && this.#startsWithError(values));
+    const isErrorFirst = callback === this.callback && this.#startsWithError(values);
+    const mayBeUpdater = this.hasPromise || !this.hasReturned;
+    const mayBeListener = values.length < 2 && (!isFirst || runningMethodCount > 0);
+    const isReply = this.#learn(isErrorFirst, isErrorFirst && !mayBeUpdater && !mayBeListener);
     if (isFirst) this.onCalled?.(isReply);
     // Later calls, as for each row of a query, must not overtake the first.
     if (!isReply && !this.#held?.length) return false;
@@ -124,15 +152,16 @@ export class CallbackReply {
 
   #startsWithError(values: readonly unknown[]): boolean {
     const [first] = values;
-    if (first === undefined) return (!this.hasPromise && !this.isOfHandle) || values.length > 1;
+    if (first === undefined) return !this.isOfHandle || values.length > 1;
     return first === null || first instanceof Error;
   }
 
-  #learn(isErrorFirst: boolean): boolean {
+  #learn(isErrorFirst: boolean, isReply: boolean): boolean {
     const { method, uses } = this;
-    if (uses.get(method) === 'other') return false;
-    if (isErrorFirst) uses.set(method, 'error-first');
-    else if (!this.hasPromise && !this.isOfHandle) uses.set(method, 'other');
-    return isErrorFirst;
+    const use = uses.get(method);
+    if (use === 'other' || use === 'awaited') return false;
+    if (isReply) uses.set(method, 'error-first');
+    else if (isErrorFirst || (!this.hasPromise && !this.isOfHandle)) uses.set(method, 'other');
+    return isReply;
   }
 }

@@ -156,5 +156,6 @@ export function formerIdAdvice(id: string): string | undefined {
   const successor = successorOf(id);
   if (successor === undefined) return undefined;
   const name = givenNames.has(id) ? `, with the name "${givenNames.get(id)}"` : '';
-  return `it is now part of "${successor}"${name}`;
+  const rest = id === 'unscheduled-callback' ? ', or of "weak-fake" where a schedule fails' : '';
+  return `it is now part of "${successor}"${name}${rest}`;
 }

@@ -11,13 +11,21 @@ export const storeGaps = {
   },
   'unwrapped-handle': {
     class: 'blocking',
-    meaning: 'The code failed, but the cause may be the wrapper of its store, or a weak fake.',
+    meaning: 'The code failed, but the cause may be the wrapper of its store.',
     why: 'The failure that was set aside may be a bug in the code.',
     next: 'If no such object leads to the store, write `runtime.interleave(store, { handles: false })` in the binding.',
     details:
       '`runtime.interleave` also wraps callbacks, and the objects that a store returns, such as ' +
       'connections. A wrapper is not identical to its object and cannot be cloned, which can ' +
-      'break correct code. Without the option `callbacks`, this gap also replaces a failure ' +
+      'break correct code.',
+  },
+  'weak-fake': {
+    class: 'blocking',
+    meaning: 'A schedule failed, but the real store may isolate a callback better than its fake.',
+    why: 'The failure that was set aside may be a race in the code.',
+    next: 'If the store isolates and rolls back as the real one does, write `runtime.interleave(store, { callbacks: true })` in the binding, to see this as a failure with its schedule. If only the real one does, write `callbacks: false`.',
+    details:
+      'Without the option `callbacks`, this gap replaces a failure ' +
       'that follows a fault inside a callback, or a plain store call during a callback that ' +
       'excludes other callbacks, as a mutex does. To learn whether it does, Bisim repeats the ' +
       'failing schedule and calls the method once more, with an empty callback.',
@@ -30,7 +38,8 @@ export const storeGaps = {
     details:
       'Such steps are: the calls in a callback that runs as one step, or that lies inside an ' +
       'options object; a cursor that is read with `for await`; a store call that ends after ' +
-      'its action has returned, or that answers through a callback without an error; and a commit in the middle of a query or a procedure.',
+      'its action has returned, or whose callback is not known to be an error-first reply; ' +
+      'and a commit in the middle of a query or a procedure.',
   },
   'impossible-fault': {
     class: 'blocking',
@@ -101,12 +110,12 @@ export const storeGaps = {
     meaning:
       'A schedule matched a sequential run only with a list in another order, or with other equal ids.',
     why: 'If the order matters, as in a queue, or the ids name one kind of thing, this is a race.',
-    next: 'If the numbers are ids of different tables, put those of each table into a field of their own, or accept this gap in `gaps.accept` of bisim.config.ts. Otherwise, correct the race.',
+    next: 'If the equal ids name one kind of thing, correct the race. Otherwise, observe the rows of each kind as a Set of their own, or accept this gap in `gaps.accept` of bisim.config.ts.',
     details:
       'The order of a table, a Map or a Set is never compared. Neither is that of a query ' +
       'without ORDER BY, or one that differs between two sequential runs of the same calls. ' +
-      'Equal ids are this gap only in a field that holds equal numbers in sequential runs too. ' +
-      'Elsewhere they are a violation.',
+      'Equal ids are this gap in a field that holds equal numbers in sequential runs too, and ' +
+      'at two places such as `users.ann.id` and `users.bob.id`. Elsewhere they are a violation.',
   },
   'unobserved-store': {
     class: 'blocking',

@@ -23,7 +23,7 @@ export function orderGaps(reordered: ReadonlySet<string>): Gap[] {
 
 export function repeatGaps(places: ReadonlySet<string>): Gap[] {
   return [...places].sort().map((name) => {
-    const text = `after a schedule, other rows had equal numbers in ${name} than after any sequential run with its results`;
+    const text = `after a schedule, other rows had equal ids in ${name} than after any sequential run with its results`;
     return gap('excused-difference', text, { name });
   });
 }

@@ -32,7 +32,9 @@ export interface DataSample {
 export interface Difference {
   readonly place: string;
   /** `repeats` means that other numbers are equal, in a field that may hold ids of several tables. */
-  readonly kind: 'value' | 'order' | 'repeats';
+  readonly kind: 'value' | 'time' | 'order' | 'repeats';
+  /** For the kind `time`: the parts of both values that were matched as times. */
+  readonly times?: readonly string[];
 }
 
 /** The data of two runs at one place. */
@@ -44,7 +46,6 @@ const timestamp = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?
 const token = new RegExp(`(${uuid.source}|${timestamp.source}|#?\\d+)`, 'i');
 const generated = new RegExp(`${uuid.source}|${timestamp.source}|\\b1[6-9]\\d{11}\\b`, 'gi');
 export const uuids: RegExp = new RegExp(uuid.source, 'gi');
-export const timeLike: RegExp = new RegExp(`${timestamp.source}|(?<!\\d)\\d{10}(?:\\d{3})?(?!\\d)`);
 const idPlace = /(?:[._](?:id|ID)|[a-z]I[dD])s?(?:\[\])?$/;
 const timePlace = /(?:_at|At|[tT]ime|[tT]imestamp|exp|iat|[uU]ntil)$/;
 const clockToleranceMs = 1_000;
@@ -63,6 +64,12 @@ export const placeName = (place: string): string =>
     .replaceAll(/(?<![a-z\d])\d+/gi, '*')
     .replaceAll('[].value', '.*')
     .replace(/^\./, '');
+
+export const withoutTimes = (text: string, times: ReadonlySet<string>): string =>
+  text
+    .split(token)
+    .filter((part) => !times.has(part))
+    .join('');
 
 const isUuid = (text: string): boolean => text.length === 36 && uuid.test(text);
 /** Whether a text could be a random token, rather than a status or an amount. */
@@ -179,6 +186,10 @@ export class Likeness {
     return this.repeatingPlaces.has(name);
   }
 
+  isArgument(text: string): boolean {
+    return this.argumentText.includes(JSON.stringify(text));
+  }
+
   randomnessAt(place: string): 'tokens' | 'any' | undefined {
     return this.randomPlaces.get(place);
   }
@@ -201,9 +212,7 @@ export class Likeness {
     if (x === y) return [];
     if (x === null || y === null || typeof x !== typeof y) return undefined;
     if (typeof x !== 'object' && typeof y !== 'object')
-      return this.areLeavesAlike(place, String(x), String(y), a, b)
-        ? [{ place, kind: 'value' }]
-        : undefined;
+      return this.matchLeaves(place, String(x), String(y), a, b);
     if (typeof x !== 'object' || typeof y !== 'object') return undefined;
     if (isList(x) || isList(y))
       return isList(x) && isList(y) ? this.matchLists(place, x, y, a, b) : undefined;
@@ -256,37 +265,41 @@ export class Likeness {
     });
   }
 
-  private areLeavesAlike(
+  private matchLeaves(
     place: string,
     x: string,
     y: string,
     a: DataSample,
     b: DataSample,
-  ): boolean {
-    if (this.isRandom(place, x) && this.isRandom(place, y)) return true;
+  ): Difference[] | undefined {
+    const renamed: Difference[] = [{ place, kind: 'value' }];
+    if (this.isRandom(place, x) && this.isRandom(place, y)) return renamed;
     const isSeeded = [x, y].some((text) => this.initialValues.has(valueAt(place, text)));
     const [xs, ys] = [x.split(token), y.split(token)];
     const isText = xs.length > 3 || xs[0] !== '' || xs[2] !== '';
     const isId = (text: string, part: string, { run: { ids } }: DataSample): boolean =>
       (!isSeeded && !place.endsWith('.id') && ids.has(namedId(place, text))) ||
       ((isText || idPlace.test(place)) && (ids.has(part) || ids.has(part.replace(/^0+/, ''))));
-    const areTokensAlike = (p: string, q: string): boolean => {
+    const matchTokens = (p: string, q: string): Difference[] | undefined => {
       if (isUuid(p) && isUuid(q))
-        return !isSeeded && ![p, q].some((id) => this.argumentText.includes(id));
+        return isSeeded || [p, q].some((id) => this.argumentText.includes(id))
+          ? undefined
+          : renamed;
       const areIds = place.endsWith('.id') && !isText && /^\d+$/.test(p + q);
       const areGiven = [p, q].every((id) => this.argumentNumbers.has(id));
-      if (areGiven && this.holdsArguments.get(placeName(place)) === true) return false;
-      if (areIds || (isId(x, p, a) && isId(y, q, b))) return !(isSeeded && areIds);
+      if (areGiven && this.holdsArguments.get(placeName(place)) === true) return undefined;
+      if (areIds || (isId(x, p, a) && isId(y, q, b)))
+        return isSeeded && areIds ? undefined : renamed;
       const differenceMs = timeOf(place, p, a.run) - timeOf(place, q, b.run);
       const slackMs = clockToleranceMs + a.run.slackMs + b.run.slackMs;
-      return [0, a.run.startedAtMs - b.run.startedAtMs].some(
+      const areClose = [0, a.run.startedAtMs - b.run.startedAtMs].some(
         (shiftMs) => Math.abs(differenceMs - shiftMs) <= slackMs,
       );
+      return areClose ? [{ place, kind: 'time', times: [p, q] }] : undefined;
     };
-    return (
-      xs.length === ys.length &&
-      xs.every((part, i) => part === ys[i] || (i % 2 === 1 && areTokensAlike(part, ys[i]!)))
-    );
+    if (xs.length !== ys.length) return undefined;
+    const differing = [...xs.keys()].filter((i) => xs[i] !== ys[i]);
+    return all(differing, (i) => (i % 2 === 1 ? matchTokens(xs[i]!, ys[i]!) : undefined));
   }
 }
 

@@ -7,7 +7,8 @@
  * by a partner in the other run, because rows that differ only in generated values can be paired in
  * many ways.
  */
-import { directionOf, placeName, timeLike, uuids } from './likeness.ts';
+import { collidingPlaces } from './collisions.ts';
+import { directionOf, placeName, uuids, withoutTimes } from './likeness.ts';
 import type { DataSample, Difference, Likeness, Pair } from './likeness.ts';
 import { occurrencesIn, type Occurrence } from './occurrences.ts';
 
@@ -38,10 +39,15 @@ export function reviewDifferences(
   const namesOf = (kind: Difference['kind']): string[] =>
     differences.filter((each) => each.kind === kind).map(({ place }) => placeName(place));
   const renamed = new Set(namesOf('value'));
+  const times = new Map<string, Set<string>>();
+  for (const each of differences) {
+    const name = placeName(each.place);
+    for (const time of each.times ?? []) times.set(name, (times.get(name) ?? new Set()).add(time));
+  }
   const usesOf = (side: 1 | 2): Use[] =>
     pairs.flatMap((pair, index) =>
       occurrencesIn(pair[0], pair[side].data).flatMap((each) =>
-        usesAt(likeness, each, index, renamed),
+        usesAt(likeness, each, index, renamed, times),
       ),
     );
   const uses: Sides = [usesOf(1), usesOf(2)];
@@ -55,6 +61,7 @@ export function reviewDifferences(
   const unlike = [...renamed].filter(
     (name) => !repeatAlike(select(mixed, ({ scope }) => scope === name)),
   );
+  const colliding = collidingPlaces(likeness, pairs, renamed);
 
   // Rows that differ only in generated values show their order by where else those occur.
   const arrays = new Set(certain[0].flatMap(({ indexes }) => indexes.map(([name]) => name)));
@@ -65,8 +72,12 @@ export function reviewDifferences(
   const doubted = reordered.filter((name) => !isFree(name));
   if (doubted.length > 0 && unordered !== undefined) return undefined;
   return {
-    tolerated: [...at('value', [...renamed]), ...at('order', reordered.filter(isFree))],
-    doubts: [...at('order', doubted), ...at('repeats', unlike)],
+    tolerated: [
+      ...at('value', [...renamed]),
+      ...at('time', [...new Set(namesOf('time'))]),
+      ...at('order', reordered.filter(isFree)),
+    ],
+    doubts: [...at('order', doubted), ...at('repeats', [...unlike, ...colliding])],
   };
 }
 
@@ -84,13 +95,14 @@ function usesAt(
   occurrence: Occurrence,
   index: number,
   renamed: ReadonlySet<string>,
+  times: ReadonlyMap<string, ReadonlySet<string>>,
 ): Use[] {
   const { place, value, fields } = occurrence;
   if (value === null || likeness.randomnessAt(place) === 'any') return [];
   const text = String(value);
   const name = placeName(place);
   const isToken = likeness.isRandom(place, text);
-  const isWhole = (isToken || renamed.has(name)) && !timeLike.test(text);
+  const isWhole = isToken || renamed.has(name);
   const ids = text.match(uuids);
   if (ids === null && !isWhole) return [];
   // Anything with a digit may itself have been renamed.
@@ -100,7 +112,8 @@ function usesAt(
   const surroundings = JSON.stringify([index, name.replaceAll(/\d+/g, '*'), words]);
   const indexes = occurrence.indexes.map(([array, i]) => [placeName(array), i] as const);
   const scope = ids !== null || isToken ? '' : name;
-  return (ids ?? [text]).map((each) => ({ scope, value: each, surroundings, indexes }));
+  const whole = withoutTimes(text, times.get(name) ?? new Set());
+  return (ids ?? [whole]).map((each) => ({ scope, value: each, surroundings, indexes }));
 }
 
 /** Whether equal values have the same surroundings in both runs, and the same indexes in `array`. */

@@ -54,10 +54,8 @@ const { setImmediate: realImmediate } = globalThis;
 
 describe.each<[string, (row: Row) => Table, boolean?]>([
   ['in the next tick', (row) => table(row, nextTick)],
-  ['at once', (row) => table(row, (reply) => reply())],
   ['without arguments', (row) => table(row, nextTick, [])],
   ['after a timer', (row) => table(row, (reply) => void setTimeout(reply, 1))],
-  ['and returns a promise', (row) => table(row, async (reply) => Promise.resolve().then(reply))],
   ['in real time', (row) => table(row, (reply) => void realImmediate(reply)), true],
 ])('a store that calls back %s', (_, connect, external) => {
   it('lets correct code pass, without a step that was left out', async () => {
@@ -73,6 +71,92 @@ describe.each<[string, (row: Row) => Table, boolean?]>([
   it('shows a race', { tags: 'full' }, async () => {
     expect((await check(connect, racy, { external, faults: 0 })).verdict).toBe('violation');
   });
+});
+
+describe.each<[string, Defer]>([
+  ['at once', (reply) => reply()],
+  ['and returns a promise', async (reply) => Promise.resolve().then(reply)],
+])('a store that calls back %s, as it would call an updater,', (_, defer) => {
+  const connect = (row: Row) => table(row, defer);
+
+  it('lets correct code pass, and says that no call failed', async () => {
+    const { verdict, ids } = await check(connect, atomic, { faults: 0 });
+    expect(verdict).toBe('ok');
+    expect(ids).toContain('unscheduled-step');
+  });
+
+  it('does not pass code that swallows its error, if faults are asked for', async () => {
+    const { verdict, ids } = await check(connect, careless);
+    expect(verdict).toBe('unknown');
+    expect(ids).toContain('impossible-fault');
+  });
+
+  it('shows a race', async () => {
+    expect((await check(connect, racy, { faults: 0 })).verdict).toBe('violation');
+  });
+});
+
+describe('an updater that gets null first', () => {
+  type Updater = (n: number | null) => number;
+  const increment: Updater = (n) => (n ?? 0) + 1;
+  const apply = (row: Row, next: Updater) => {
+    row.n = next(row.n || null);
+    if (!Number.isInteger(row.n)) throw new Error('the updater gave no number');
+  };
+
+  it.each<[string, (row: Row) => (next: Updater) => unknown]>([
+    ['async', (row) => async (next) => apply(row, next)],
+    ['returns a promise', (row) => (next) => Promise.resolve().then(() => apply(row, next))],
+    ['synchronous', (row) => (next) => apply(row, next)],
+  ])('runs at once if its call is awaited later: %s', async (_, updateOf) => {
+    const connect = (row: Row) => ({ update: updateOf(row), note: async () => {} });
+    const add = (db: ReturnType<typeof connect>, done: Done) => {
+      const updated = db.update(increment);
+      void db.note().then(async () => (await updated, done()));
+    };
+    const { verdict, ids } = await check(connect, add, { faults: 0 });
+    expect(verdict).toBe('ok');
+    expect(ids).not.toContain('unscheduled-step');
+  });
+
+  it('runs at once if its call is never awaited', async () => {
+    const connect = (row: Row) => ({
+      update: (next: Updater) => apply(row, next),
+      flush: async () => {},
+    });
+    const add = (db: ReturnType<typeof connect>, done: Done) => {
+      db.update(increment);
+      void db.flush().then(() => done());
+    };
+    expect((await check(connect, add, { faults: 0 })).verdict).toBe('ok');
+  });
+});
+
+it.each([
+  ['while it subscribes', true],
+  ['by a later write', false],
+])('gives no fault to a listener that is called with null %s', async (_, isEager) => {
+  type Listener = (value: unknown) => void;
+  const connect = (row: Row) => {
+    const listeners: Listener[] = [];
+    return {
+      subscribe(listener: Listener) {
+        listeners.push(listener);
+        if (isEager) listener(null);
+      },
+      async add() {
+        row.n += 1;
+        for (const listener of listeners.splice(0)) listener(null);
+      },
+    };
+  };
+  const heard = new Set<unknown>();
+  const add = (db: ReturnType<typeof connect>, done: Done) => {
+    db.subscribe((value) => void heard.add(value));
+    db.add().then(() => done(), done);
+  };
+  expect((await check(connect, add)).verdict).toBe('ok');
+  expect([...heard]).toEqual([null]);
 });
 
 describe('the callback of a handle', () => {

@@ -87,7 +87,7 @@ describe("a store's callback", () => {
     };
     const twice = inTransaction(async (tx) => (await tx.add(), tx.add()));
     const { outcome } = await check(locking, twice);
-    expect(new Set(outcome)).toEqual(new Set(['unknown', 'unwrapped-handle']));
+    expect(new Set(outcome)).toEqual(new Set(['unknown', 'weak-fake']));
     const atomic = await check(locking, twice, { wrap: { callbacks: false } });
     expect(atomic.outcome).toEqual(['ok', 'unscheduled-step']);
     const declared = await check(locking, twice, { wrap: { callbacks: true } });
