@@ -239,7 +239,7 @@ describe.skipIf(!hasJava)('a harness', () => {
         'other/Other.tla': '---- MODULE Other ----\nEXTENDS Register\n====\n',
         'other/Other.cfg': toyFiles['specs/MCRegister.cfg'],
         'other/models.json': { models: [{ model: 'Other', cfg: 'Other.cfg', mode: 'check' }] },
-        'test/other.ts': harnessWith(noteBoth),
+        'test/other.ts': harnessWith(`${noteBoth} fast: { tours: 0, seeds: 1 },`),
       });
       await verifyInProcess(project, ['--checker', 'engine'], environment);
       expect(readFileSync(log, 'utf8')).toBe('loaded ended loaded ended ');
