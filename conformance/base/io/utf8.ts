@@ -61,7 +61,7 @@ export function decodeText(bytes: Uint8Array, name: string, line = 1): string {
 export const readText = (path: string, name = path): string => decodeText(readFileSync(path), name);
 
 /** Stands for a character that a crash has cut, so that the line does not read as a whole one. */
-const cutCharacter = '\ufffd';
+export const cutCharacter = '\ufffd';
 
 /** Decodes a line that a crash may have cut within a character, and then padded with zeros. */
 export function decodeCutLine(bytes: Uint8Array, name: string, line: number): string {
@@ -84,7 +84,7 @@ export async function* decodeChunks(
   const decode = (bytes: Uint8Array): string => {
     try {
       const text = streamDecoder.decode(bytes, { stream: true });
-      for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) line += 1;
+      line += countLineBreaks(text);
       return text;
     } catch (cause) {
       throw decodingError(cause, bytes.subarray(0, -1), name, line);
@@ -103,6 +103,34 @@ export async function* decodeChunks(
   } catch {
     throw new NotUtf8Error(name, line);
   }
+}
+
+/** Like `decodeChunks`, for a stream whose end a crash may have cut as in `decodeCutLine`. */
+export async function* decodeCutChunks(
+  chunks: AsyncIterable<Uint8Array>,
+  name: string,
+): AsyncIterable<string> {
+  /** The bytes after the last ASCII character other than zero, which include any cut character. */
+  const tail: Uint8Array[] = [];
+  async function* beforeTail(): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunks) {
+      const end = chunk.findLastIndex((byte) => byte > 0 && byte < 0x80) + 1;
+      if (end > 0) yield Buffer.concat([...tail.splice(0), chunk.subarray(0, end)]);
+      tail.push(chunk.subarray(end));
+    }
+  }
+  let line = 1;
+  for await (const text of decodeChunks(beforeTail(), name)) {
+    line += countLineBreaks(text);
+    yield text;
+  }
+  yield decodeCutLine(Buffer.concat(tail), name, line);
+}
+
+function countLineBreaks(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) count += 1;
+  return count;
 }
 
 /** Decodes leniently, to recognize or quote a file. No value that is checked may come from this. */

@@ -59,7 +59,7 @@ async function runChecker(
       return searchSessions(operationsOf(columns), consistency.guarantees, init, options);
     }
     case 'staleness':
-      return checkBoundedStaleness(columns, consistency.bound, init, options);
+      return checkBoundedStaleness(columns, consistency.bound, init);
     case 'transactions':
       return checkIsolation(columns, consistency.level, init, options);
   }
@@ -135,19 +135,11 @@ async function checkBoundedStaleness(
   columns: Columns,
   bound: number,
   init: unknown,
-  options: HistoryCheckOptions,
 ): Promise<CheckedHistory> {
   if (!columns.eventual.includes(1)) {
     throw new HistoryError('no read is marked "eventual": true, so there is no staleness to check');
   }
-  const { findInvalidEventualRead } = await import('./weaker/eventualReads.ts');
-  const eventualReadViolation = findInvalidEventualRead(columns, init);
-  const { searchStaleness, stalenessAccounting } = await import('./weaker/staleness.ts');
-  if (eventualReadViolation !== undefined) {
-    const result = { ...eventualReadViolation, operations: columns.count, steps: 0 };
-    const accounting = stalenessAccounting({ staleness: bound });
-    return runYielding(withFindings(result, columns, accounting), options.signal);
-  }
+  const { searchStaleness } = await import('./weaker/staleness.ts');
   const history = operationsOf(columns);
   const {
     verdict,
@@ -156,6 +148,7 @@ async function checkBoundedStaleness(
     worst: stalestRead,
     broken: guaranteeViolations,
     reason,
+    unwrittenRead,
     claims,
     gaps,
   } = searchStaleness(history, { staleness: bound, init });
@@ -168,16 +161,14 @@ async function checkBoundedStaleness(
     `${reads} eventual reads, ${staleReads} of them stale${worstText}`,
     ...guaranteeViolations.map((each) => each.reason),
   ];
-  const hasViolatingRead = verdict === 'violation' && stalestRead !== undefined;
+  const violatingRead = verdict === 'violation' ? (unwrittenRead ?? stalestRead?.read) : undefined;
   return {
     ...counts,
     claims,
     gaps,
-    notes,
+    ...(unwrittenRead === undefined && { notes }),
     ...(reason === undefined ? {} : { reason }),
-    ...(hasViolatingRead
-      ? { key: stalestRead.read.key, operationsInvolved: [stalestRead.read] }
-      : {}),
+    ...(violatingRead && { key: violatingRead.key, operationsInvolved: [violatingRead] }),
   };
 }
 

@@ -77,7 +77,7 @@ const flags = {
   ),
   merge: toggle('Check all files as one history, such as those of the clients of one run', false),
   separate: toggle(
-    'Treat each file as a run of its own (default: files that seem to be one run must also pass as one)',
+    'Treat each file as a run of its own (default: files that may be one run must also pass as one)',
     false,
   ),
   order: toggle(

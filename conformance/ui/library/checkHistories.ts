@@ -2,12 +2,14 @@
  * The library's function for each consistency model. Each gives the verdict of `bisim linearize`: it
  * reviews the search's answer, and concludes from the findings.
  */
+import { HistoryError } from '../../base/errors/historyError.ts';
 import { operationsOf, toColumns } from '../../checks/linearize/columns.ts';
-import type {
-  CausalLevel,
-  Consistency,
-  IsolationLevel,
-  SessionGuarantee,
+import {
+  dependsOnProcesses,
+  type CausalLevel,
+  type Consistency,
+  type IsolationLevel,
+  type SessionGuarantee,
 } from '../../checks/linearize/consistency.ts';
 import {
   concluded,
@@ -20,6 +22,7 @@ import type { Model } from '../../checks/linearize/model.ts';
 import { compileModel } from '../../checks/linearize/models/compileModel.ts';
 import { kvModel } from '../../checks/linearize/models/kv.ts';
 import { transactionModel } from '../../checks/linearize/models/transactionModel.ts';
+import { checkKeysConsistent, checkRequiredData } from '../../checks/linearize/prepareCheck.ts';
 import type { Searched, SearchRequest } from '../../checks/linearize/readings/reading.ts';
 import {
   modelFindings,
@@ -52,7 +55,7 @@ export function checkLinearizable(
   model: Model,
   options: CheckOptions & GapOptions = {},
 ): CheckedHistory {
-  return concluded(modelFindings('linearizable', history, model, options), options.gaps ?? {});
+  return checkWithModel('linearizable', history, model, options);
 }
 
 /** Like {@link checkLinearizable}, but the order need only respect that of each process. */
@@ -61,7 +64,23 @@ export function checkSequential(
   model: Model,
   options: CheckOptions & GapOptions = {},
 ): CheckedHistory {
-  return concluded(modelFindings('sequential', history, model, options), options.gaps ?? {});
+  return checkWithModel('sequential', history, model, options);
+}
+
+function checkWithModel(
+  kind: 'linearizable' | 'sequential',
+  history: History,
+  model: Model,
+  options: CheckOptions & GapOptions,
+): CheckedHistory {
+  if ('table' in history) {
+    const name = history.files?.[0]?.file ?? 'history';
+    checkKeysConsistent(history, model, name);
+    checkRequiredData(history, { kind }, name);
+  } else {
+    checkProcessOrder(history, { kind });
+  }
+  return concluded(modelFindings(kind, history, model, options), options.gaps ?? {});
 }
 
 /** Checks a history of registers, whose values are unique per key, for causal consistency. */
@@ -130,6 +149,7 @@ function checkOperations<Result extends Searched>(
   search: (operations: readonly Operation[], limits: SearchRequest['limits']) => Result,
 ): Result {
   const columns = toColumns(history);
+  checkProcessOrder(history, consistency);
   const first = { columns, model: compileModel(model), consistency };
   const found = reviewed(first, options, ({ check, limits }) =>
     check.columns === columns
@@ -138,3 +158,22 @@ function checkOperations<Result extends Searched>(
   );
   return concluded(found, options.gaps ?? {});
 }
+
+/** The reader of a file checks this too. The retries of a call may overlap other calls. */
+function checkProcessOrder(history: readonly Operation[], consistency: Consistency): void {
+  if (!dependsOnProcesses(consistency)) return;
+  const calls = history.filter(({ token }) => token === undefined);
+  const busyUntil = new Map<Operation['process'], number>();
+  for (const { process, invoke, return: end, status } of calls.sort(byTimes)) {
+    if (invoke < (busyUntil.get(process) ?? -Infinity)) {
+      throw new HistoryError(
+        `the call of process ${process} at ${invoke} overlaps another, but the level needs their order: ` +
+          'give concurrent clients different names',
+      );
+    }
+    busyUntil.set(process, status === 'info' ? invoke : (end ?? invoke));
+  }
+}
+
+const byTimes = (a: Operation, b: Operation): number =>
+  a.invoke - b.invoke || (a.return ?? a.invoke) - (b.return ?? b.invoke);

@@ -1,7 +1,7 @@
 /** Checks history files for the library, whose results hold each timeline as a page. */
 import { dirname, resolve } from 'node:path';
 import { HistoryError } from '../../base/errors/historyError.ts';
-import { checkRunFlags, mergedName, separateFileGaps } from '../../checks/linearize/activity.ts';
+import { checkJointRun, checkRunFlags, mergedName } from '../../checks/linearize/jointRun.ts';
 import {
   collectResults,
   combineFileResults,
@@ -26,13 +26,20 @@ export async function linearizeFiles(
   checkRunFlags(given);
   const gaps = given.gaps ?? (await readGapPolicy(dirname(resolve(paths[0]!)), process.cwd()));
   const options = { ...given, gaps };
-  const checkMerged = (): Promise<readonly CheckedFile[]> => {
-    const parts = paths.map((path) => ({ path, name: path }));
-    return linearizeHistoriesInFile(mergedName(paths), { ...options, parts });
-  };
-  const files = await (options.merge === true ? checkMerged() : checkEach(paths, options));
-  const runGaps = await separateFileGaps(files, { ...options, files: paths }, checkMerged);
-  return combineFileResults(files.map(withPage), runGaps, gaps);
+  const checked = await (options.merge === true ? checkMerged : checkEach)(paths, options);
+  const { known: _known, timeline: _timeline, ...quiet } = options;
+  const { results, runGaps } = await checkJointRun(checked, options, (parts, limitMs) =>
+    checkMerged(parts, { ...quiet, limitMs, order: false, gaps: {} }),
+  );
+  return combineFileResults(results.map(withPage), runGaps, gaps);
+}
+
+function checkMerged(
+  paths: readonly string[],
+  options: LinearizeOptions,
+): Promise<readonly CheckedFile[]> {
+  const parts = paths.map((path) => ({ path, name: path }));
+  return linearizeHistoriesInFile(mergedName(paths), { ...options, parts });
 }
 
 async function checkEach(
@@ -46,6 +53,11 @@ async function checkEach(
   return files;
 }
 
-function withPage({ view, ownNotes: _, ...result }: CheckedFile): FileResult {
+function withPage({
+  view,
+  ownNotes: _,
+  isWholeRun: _isWholeRun,
+  ...result
+}: CheckedFile): FileResult {
   return view === undefined ? result : { ...result, timeline: timelinePage(view) };
 }

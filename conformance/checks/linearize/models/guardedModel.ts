@@ -78,7 +78,7 @@ function callStepTwice(model: Model, state: unknown, operation: Operation): unkn
   const nextState = callStep(model, state, operation);
   const problem =
     table.intern(state) === stateIdBefore
-      ? areStatesEqual(model, nextState, callStep(model, state, operation))
+      ? areStatesEqual(model, nextState, callStep(model, state, operation)) !== false
         ? undefined
         : 'step is nondeterministic; it must depend only on its arguments'
       : 'step mutates its input state; it must return a new one';
@@ -115,7 +115,7 @@ function callModel<T>(
   }
 }
 
-function areStatesEqual(model: Model, one: unknown, other: unknown): boolean {
+function areStatesEqual(model: Model, one: unknown, other: unknown): boolean | undefined {
   if (one === undefined || other === undefined) return one === other;
   const { equal } = model;
   if (equal !== undefined) {
@@ -123,9 +123,8 @@ function areStatesEqual(model: Model, one: unknown, other: unknown): boolean {
   }
   if (model.hash !== undefined) return callHash(model, one) === callHash(model, other);
   const table = new Interner();
-  // Class instances are interned by identity, so two results would always differ. They are assumed
-  // to be equal.
-  return isClassInstance(one) || table.intern(one) === table.intern(other);
+  // Class instances are interned by identity, so two results would always differ.
+  return isClassInstance(one) ? undefined : table.intern(one) === table.intern(other);
 }
 
 function isClassInstance(value: unknown): boolean {

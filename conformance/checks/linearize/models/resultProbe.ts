@@ -28,6 +28,8 @@ interface Observed {
   storesResult: boolean;
   /** The steps that were probed for a second legal result. */
   rivalProbes: number;
+  /** The steps whose states were compared, to see whether the operation changes them. */
+  changeProbes: number;
   /** A read of a number or a string could also have returned a similar one. */
   isInexact: boolean;
 }
@@ -35,23 +37,29 @@ interface Observed {
 /** The legal steps that are probed for each name and type of result. */
 const probesMax = 4;
 const rivalProbesMax = 16;
+const changeProbesMax = 64;
 const recentValuesMax = 4;
 
 /** The results that a model may mistake for a missing one. A lock or a `cas` may always say false. */
 const blankResults: readonly unknown[] = [null, 0, ''];
 
+/** Returns undefined for states that can be compared only by identity. */
+type StateComparison = (one: unknown, other: unknown) => boolean | undefined;
+
 const probesByModel = new WeakMap<Model, ResultProbe>();
 
 export class ResultProbe {
   readonly #model: Model;
-  readonly #areStatesEqual: (one: unknown, other: unknown) => boolean;
+  readonly #areStatesEqual: StateComparison;
   readonly #observed = new Map<string, Map<string, Observed>>();
   /** For each operation name, the blank results that were legal where another result was too. */
   readonly #wildcards = new Map<string, Set<unknown>>();
+  /** The names of the operations that have changed a state. */
+  readonly updates: Set<string> = new Set();
   /** The arguments of the latest legal steps, which a read is likely to return. */
   #recentValues: unknown[] = [];
 
-  constructor(model: Model, areStatesEqual: (one: unknown, other: unknown) => boolean) {
+  constructor(model: Model, areStatesEqual: StateComparison) {
     this.#model = model;
     this.#areStatesEqual = areStatesEqual;
     probesByModel.set(model, this);
@@ -72,6 +80,11 @@ export class ResultProbe {
       }
     }
     if (nextState === undefined) return;
+    const mayBeFirstChange = nextState !== state && !this.updates.has(operation.op);
+    if (mayBeFirstChange && observed.changeProbes < changeProbesMax) {
+      observed.changeProbes += 1;
+      if (this.#areStatesEqual(state, nextState) !== true) this.updates.add(operation.op);
+    }
     if (observed.rejectsWrongResult && observed.rivalProbes < rivalProbesMax) {
       observed.rivalProbes += 1;
       this.#probeRivals(observed, state, operation);
@@ -102,7 +115,7 @@ export class ResultProbe {
         return;
       }
       if (operation.result !== null)
-        observed.storesResult ||= !this.#areStatesEqual(alteredState, nextState);
+        observed.storesResult ||= this.#areStatesEqual(alteredState, nextState) === false;
     }
     const init = initialValue(this.#model.init, this.#model.partition?.(operation));
     observed.canFail ||= [nextState, init].some(
@@ -115,7 +128,8 @@ export class ResultProbe {
     const { op, result = null } = operation;
     const isLegalRead = (other: unknown): boolean => {
       try {
-        return this.#areStatesEqual(this.#model.step(state, withResult(operation, other)), state);
+        const nextState = this.#model.step(state, withResult(operation, other));
+        return this.#areStatesEqual(nextState, state) !== false;
       } catch {
         return false;
       }
@@ -146,6 +160,7 @@ export class ResultProbe {
         rejectsWrongResult: false,
         storesResult: false,
         rivalProbes: 0,
+        changeProbes: 0,
         isInexact: false,
       };
       byType.set(type, observed);
@@ -169,6 +184,11 @@ function withResult(operation: Operation, result: unknown): Operation {
 /** What the model is known to do with this result. One that was never probed is trusted. */
 export function probedUse(model: Model, operation: Shape): ResultUse {
   return probesByModel.get(model)?.useOf(operation) ?? compared;
+}
+
+/** Returns undefined for a model that is not probed. */
+export function wasSeenToChangeState(model: Model, op: string): boolean | undefined {
+  return probesByModel.get(model)?.updates.has(op);
 }
 
 /** Results of the same type that differ from this one in one place. */

@@ -4,10 +4,12 @@
  * the write replaced.
  */
 import type { Gap } from '../../../base/verdict/findings.ts';
-import { FAIL, OK, type Columns } from '../columns.ts';
+import { FAIL, OK, operationAt, type Columns } from '../columns.ts';
 import { readOperations, type HistoryFindings } from '../evidence.ts';
 import type { HistoryForm } from '../file/form.ts';
+import { toModelOperation } from '../models/bigInts.ts';
 import { isHttpError, mayBeRefusal, plainWrites } from '../models/refusals.ts';
+import { wasSeenToChangeState } from '../models/resultProbe.ts';
 import type { Check } from './reading.ts';
 
 export const isOfRefusal = ({ id, name }: Gap): boolean =>
@@ -16,16 +18,30 @@ export const isOfRefusal = ({ id, name }: Gap): boolean =>
 /** Drops the gap that a second reading replaces, and accepts those that the user has declared. */
 export function withRepliesSettled<Result extends HistoryFindings>(
   result: Result,
+  check: Check,
   { replies }: HistoryForm,
 ): Result {
   const isOfReply = ({ id, name }: Gap): boolean =>
-    id === 'unread-reply' || (id === 'ignored-result' && name !== undefined);
+    (id === 'unread-reply' || id === 'ignored-result') &&
+    name !== undefined &&
+    isUpdate(check, name);
   const settle = (found: Gap): Gap =>
-    replies === 'ignored' && isOfReply(found) && !readOperations.has(found.name ?? '')
+    replies === 'ignored' && isOfReply(found)
       ? { ...found, accepted: 'declared by --form replies=ignored' }
       : found;
   const gaps = result.gaps.filter((each) => !isOfRefusal(each));
   return { ...result, gaps: gaps.map(settle) };
+}
+
+/** Only an update has a receipt. A `dequeue` changes the state too, but returns what it read. */
+function isUpdate({ columns, model }: Check, name: string): boolean {
+  if (readOperations.has(name)) return false;
+  // A model that is not probed states what its operations do.
+  const isStatedUpdate = (row: number): boolean => {
+    const operation = toModelOperation(operationAt(columns, row));
+    return model.pure?.(operation) !== true && model.resultUse?.(operation).role !== 'none';
+  };
+  return wasSeenToChangeState(model, name) ?? completedRows(columns, name).some(isStatedUpdate);
 }
 
 /** The writes whose replies the check did not compare. */
@@ -59,14 +75,18 @@ export function withRefusedWrites(
   return { ...columns, status, result };
 }
 
+const isNumeral = (reply: unknown): boolean =>
+  typeof reply === 'number' || (typeof reply === 'string' && /^-?\d+$/.test(reply));
+
 function refusedRows(columns: Columns, name: string): number[] {
   const { table, result, value } = columns;
   const rows = completedRows(columns, name).filter((row) => result[row] !== 0);
   if (rows.length === 0) return [];
   const replies = [...new Set(rows.map((row) => table.value(result[row]!)))];
-  const numbers = replies.map(Number).filter(Number.isInteger);
+  const numbers = replies.filter(isNumeral).map(Number).filter(Number.isInteger);
   // Among other numbers, 0 and 409 are versions. A 0 that every write returns is a success.
-  const areFlags = numbers.includes(1) && numbers.every((each) => each <= 1);
+  const areFlags =
+    (numbers.includes(1) || replies.includes(true)) && numbers.every((each) => each <= 1);
   const areHttpCodes = numbers.every((each) => (each >= 200 && each <= 204) || isHttpError(each));
   const written = new Set(value);
   const isRefusal = (row: number): boolean => {

@@ -51,7 +51,7 @@ export function* review<Result extends Searched>(
   const first = yield* searchConverted<Result>(asDeclared(request.check, form), form, true);
   const spentMs = nowMs() - startMs;
   const { check } = first;
-  const found = withRepliesSettled(withGaps(first.result, request.gaps), form);
+  const found = withRepliesSettled(withGaps(first.result, request.gaps), check, form);
   const isPass = found.verdict === 'ok' && comparedResults(found) > 0;
   if (!isPass && found.verdict !== 'violation') return { result: found, check };
   const disagreements: Gap[] = [];
@@ -60,7 +60,10 @@ export function* review<Result extends Searched>(
     if (other === 'impossible') continue;
     if (isPass) disagreements.push(...gapsOfPass(reading, other));
     else if (other?.result.verdict === 'ok' && comparedResults(other.result) > 0)
-      return { ...other, result: undecided(withRepliesSettled(other.result, form), reading) };
+      return {
+        ...other,
+        result: undecided(withRepliesSettled(other.result, other.check, form), reading),
+      };
   }
   if (!isPass) return { result: found, check };
   const result = yield* withAssumptionsChecked(check, found, { spentMs, limitMs });

@@ -21,6 +21,9 @@ interface KeyWrites {
   readonly appends: number[];
 }
 
+export const unwrittenReadText = (read: Operation): string =>
+  `eventual ${operationText(read)} returns a value that had not been written by then`;
+
 /**
  * Returns a violation for the first eventual read of a value that no write could have produced yet.
  * If `respectsRealTime` is false, a write at any time counts.
@@ -44,7 +47,7 @@ export function findInvalidEventualRead(
     return {
       verdict: 'violation',
       key: operation.key,
-      reason: `eventual ${operationText(operation)} returns a value that had not been written by then`,
+      reason: unwrittenReadText(operation),
       operationsInvolved: [operation],
     };
   }

@@ -6,7 +6,7 @@
  * that the server returned if both have one, and otherwise only if one ended before the other
  * began. A read that is reported as stale is therefore stale under every order of the writes. A
  * read that several writes may have served is measured against the freshest of them, and a read
- * that no write can have served is ignored.
+ * that no write can have served is a violation.
  */
 import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
@@ -17,6 +17,7 @@ import type { ResultUse } from '../model.ts';
 import { ignoredRead, write } from '../models/resultUse.ts';
 import { requireOneOf, type Operation } from '../../../project/binding/operation.ts';
 import { operationText } from '../../../results/history/operationText.ts';
+import { unwrittenReadText } from './eventualReads.ts';
 import { findViolatingPairs, type ViolatingPair } from './violatingPairs.ts';
 import { findOrderViolation, searchAmbiguousKeys } from './sessions.ts';
 import {
@@ -60,6 +61,8 @@ export interface StalenessReport {
   readonly staleReads: number;
   /** The stalest read, if any read was stale. */
   readonly worst?: { readonly staleness: number; readonly read: Operation };
+  /** The first eventual read of a value that had not been written, which violates every bound. */
+  readonly unwrittenRead?: Operation;
   /**
    * The violations of session guarantees within one session. Those that involve several sessions
    * appear only in `reason`.
@@ -82,9 +85,9 @@ export function searchStaleness(
     requireOneOf('session guarantee', each, sessionGuarantees);
   const operations = withoutRetries(history);
   const report = measureAndCompare(operations, bounds);
-  const answered = operations.filter((each) => each.status === 'ok' && isEventualRead(each));
-  const accounting = stalenessAccounting(bounds, answered.length - report.reads);
-  const gaps = [...(accounting.gaps ?? []), ...looseBoundGaps(operations, bounds)];
+  const accounting = stalenessAccounting(bounds);
+  const boundGaps = report.verdict === 'violation' ? [] : looseBoundGaps(operations, bounds);
+  const gaps = [...(accounting.gaps ?? []), ...boundGaps];
   return runSync(withFindings(report, history, { ...accounting, gaps }));
 }
 
@@ -117,10 +120,7 @@ const unmarkedRead: ResultUse = {
   },
 };
 
-export function stalenessAccounting(
-  { staleness, sessions = [] }: StalenessBounds,
-  unmeasuredReads = 0,
-): Accounting {
+function stalenessAccounting({ staleness, sessions = [] }: StalenessBounds): Accounting {
   const usesProcesses = sessions.length > 0;
   const useOf = (operation: Operation): ResultUse => {
     const use = versionUse(operation);
@@ -131,11 +131,6 @@ export function stalenessAccounting(
   if (staleness === undefined && !usesProcesses) {
     const next = 'Pass the bound as "staleness", or session guarantees as "sessions".';
     gaps.push(gap('nothing-checked', 'no bound was given, so any staleness passes', { next }));
-  }
-  if (unmeasuredReads > 0) {
-    const text = 'an eventual read of a value that had not been written is not measured';
-    const next = 'Check the history with checkLinearizable, which rejects such a read.';
-    gaps.push(gap('ignored-result', text, { count: unmeasuredReads, next }));
   }
   const consistency = staleness === undefined ? 'staleness' : `staleness=${staleness}`;
   const skipsResult = (operation: Operation): boolean =>
@@ -165,6 +160,7 @@ function measureAndCompare(
     .map(toBrokenGuarantee);
   const enforcedPair = pairs.find(({ guarantee }) => sessions.includes(guarantee));
   const reason =
+    (measurements.unwrittenRead && unwrittenReadText(measurements.unwrittenRead)) ??
     (enforcedPair && toBrokenGuarantee(enforcedPair).reason) ??
     (sessions.length === 0 ? undefined : findOrderViolation(versions, sessions)?.reason) ??
     describeExcessStaleness(measurements.worst, bounds.staleness);
@@ -177,7 +173,7 @@ function measureAndCompare(
 
 function measureStaleness(
   versions: Versions,
-): Pick<StalenessReport, 'reads' | 'staleReads' | 'worst'> {
+): Pick<StalenessReport, 'reads' | 'staleReads' | 'worst' | 'unwrittenRead'> {
   const { operations, keys, candidateWriters } = versions;
   const overwrites = indexOverwrites(versions);
   const keyOf = new Map(operations.map((operation, index) => [operation, keys[index] as number]));
@@ -189,14 +185,14 @@ function measureStaleness(
   );
   let [reads, staleReads] = [0, 0];
   let stalestRead: StalenessReport['worst'];
+  let unwrittenRead: Operation | undefined;
   for (const [index, read] of operations.entries()) {
     const candidates = candidateWriters[index];
-    if (
-      !isEventualRead(read) ||
-      candidates === undefined ||
-      (candidates.startedCount === 0 && !candidates.isInitial)
-    )
+    if (!isEventualRead(read) || candidates === undefined) continue;
+    if (candidates.startedCount === 0 && !candidates.isInitial) {
+      unwrittenRead ??= read;
       continue;
+    }
     const staleness =
       read.invoke -
       (candidates.startedCount === 0 ? overwrittenAt(keys[index]) : lastOverwrittenAt(candidates));
@@ -204,7 +200,12 @@ function measureStaleness(
     if (staleness > 0) staleReads += 1;
     if (staleness > (stalestRead?.staleness ?? 0)) stalestRead = { staleness, read };
   }
-  return { reads, staleReads, ...(stalestRead === undefined ? {} : { worst: stalestRead }) };
+  return {
+    reads,
+    staleReads,
+    ...(stalestRead && { worst: stalestRead }),
+    ...(unwrittenRead && { unwrittenRead }),
+  };
 }
 
 function indexOverwrites({ operations, keys, writes }: Versions): Map<number, OverwriteIndex> {

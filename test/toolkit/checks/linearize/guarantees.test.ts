@@ -167,8 +167,9 @@ describe('tiny histories', () => {
   it('have the staleness that the definition gives', { tags: 'slow' }, () => {
     for (let run = 0; run < runs; run += 1) {
       const history = tinyHistory(randomFrom(seed + run));
-      const { worst } = searchStaleness(history);
-      expect(worst?.staleness ?? 0, `seed ${seed + run}`).toBe(worstStaleness(history));
+      const { worst, unwrittenRead } = searchStaleness(history);
+      const staleness = unwrittenRead === undefined ? (worst?.staleness ?? 0) : Infinity;
+      expect(staleness, `seed ${seed + run}`).toBe(worstStaleness(history));
     }
   });
 });

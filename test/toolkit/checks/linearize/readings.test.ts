@@ -1,11 +1,13 @@
 // A history that can be read in two ways gets one verdict from the command and from the library.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
+  checkCausal,
   checkLinearizable,
+  checkSequential,
   checkStaleness,
   kv,
   modelNamed,
@@ -45,6 +47,11 @@ describe('the reply of a write that is read', () => {
     [1, 0],
     [0, -1],
     [200, 409],
+    [true, 503],
+    [true, '503'],
+    [true, 0],
+    ['', 503],
+    [[], 503],
     ['OK', 'READONLY'],
     ['OK', 'ERR code 7'],
     [{ ok: true }, { ok: false }],
@@ -164,4 +171,106 @@ it('a read that is not marked eventual must meet the bound of staleness too', ()
   expect(gapsOf(checkStaleness(history, { staleness: 1 }))).toContain(
     'ignored-result:unmarked reads',
   );
+});
+
+describe('an eventual read of a value that was never written', () => {
+  const eventual = { eventual: true };
+  const start: Call[] = [
+    ['put', 1],
+    ['get', null, 1, eventual],
+  ];
+
+  it.each([
+    ['violation', 'is marked', calls(...start, ['get', null, 7, eventual]), null],
+    ['unknown', 'is not marked', calls(...start, ['get', null, 7]), null],
+    ['violation', 'is null', calls(...start, ['get', null, null, eventual]), 0],
+  ])('has the verdict %s if it %s', async (verdict, _, history, init) => {
+    const file = await linearizeFiles([fileOf(history)], { consistency: 'staleness=1', init });
+    expect(file.verdict).toBe(verdict);
+    expect(checkStaleness(history, { staleness: 1, init }).verdict).toBe(verdict);
+  });
+});
+
+it('the library refuses a file that lacks the order of a process, as the command does', async () => {
+  const file = fileOf([
+    { type: 'invoke', process: 1, op: 'put', key: 'k', value: 1, id: 1, time: 1 },
+    { type: 'invoke', process: 1, op: 'get', key: 'k', id: 2, time: 2 },
+    { type: 'return', process: 1, status: 'ok', result: 1, id: 2, time: 3 },
+    { type: 'return', process: 1, status: 'ok', id: 1, time: 4 },
+  ]);
+  const problem = 'the level needs their order';
+  await expect(linearizeFiles([file], { consistency: 'sequential' })).rejects.toThrow(problem);
+  const history = await readHistoryFile(file);
+  expect(() => checkSequential(history, kv)).toThrow(problem);
+});
+
+it('the library refuses a list in which the calls of a process overlap', () => {
+  const history = calls(['put', 1, null, { return: 9 }], ['get', null, null]);
+  expect(() => checkSequential(history, kv)).toThrow('the level needs their order');
+  expect(() => checkCausal(history)).toThrow('the level needs their order');
+  expect(checkLinearizable(history, kv).verdict).toBe('ok');
+});
+
+describe.each([
+  ['a number', (value: unknown): unknown => value],
+  ['a copy of an object', (value: unknown): unknown => ({ value })],
+])('replies=ignored, with a model whose state is %s', (_, stateOf) => {
+  const cell: Model = {
+    name: 'cell',
+    operations: ['store', 'load', 'peek'],
+    init: stateOf(0),
+    step(state, { op, value, result }) {
+      if (op === 'store') return stateOf(value);
+      const isWrong = op === 'load' && JSON.stringify(stateOf(result)) !== JSON.stringify(state);
+      return isWrong ? undefined : structuredClone(state);
+    },
+  };
+  const checked: Call[] = [
+    ['store', 1, 17],
+    ['load', null, 1],
+  ];
+  const form = { replies: 'ignored' } as const;
+
+  it('waives the result of an operation that changes the state', async () => {
+    expect(await verdictOf(fileOf(calls(...checked)), cell)).toBe('unknown');
+    expect(await verdictOf(fileOf(calls(...checked)), cell, form)).toBe('ok');
+  });
+
+  it('does not waive that of a read', async () => {
+    const file = fileOf(calls(...checked, ['peek', null, 99]));
+    expect(await verdictOf(file, cell, form)).toBe('unknown');
+  });
+});
+
+describe.each([
+  [
+    'EDN',
+    '{:type :invoke :f :read :value nil :process 0}\n{:type :ok :f :read :value nil :process 0}\n{:type :invoke :process 0 :f :write :value "caf',
+  ],
+  ['a Jepsen log', '0 :invoke :read nil\n0 :ok :read nil\n0 :invoke :write "caf'],
+  [
+    'the last cell of a table',
+    'client,op,key,start,end,value\n0,put,k,1,2,é\n0,get,k,3,4,é\n0,get,k,5,6,caf',
+  ],
+])('a character that a crash cut in %s', (_, text) => {
+  const endingWith = (...bytes: number[]): string => {
+    const file = fileOf(text);
+    appendFileSync(file, Uint8Array.from(bytes));
+    return file;
+  };
+
+  it.each([[[0xc3]], [[0xe2, 0x82, 0, 0]]])('is a cut line with recover: %j', async (bytes) => {
+    const result = await linearizeFiles([endingWith(...bytes)], { recover: true });
+    expect(result.verdict).toBe('ok');
+    expect(gapsOf(result)).toContain('truncated-history');
+  });
+
+  it('is an error without it', async () => {
+    await expect(linearizeFiles([endingWith(0xc3)], {})).rejects.toThrow('is not UTF-8');
+  });
+
+  it('does not excuse bytes that no character starts with', async () => {
+    const result = linearizeFiles([endingWith(0xff)], { recover: true });
+    await expect(result).rejects.toThrow(`is not UTF-8 text (line ${text.split('\n').length})`);
+  });
 });

@@ -125,12 +125,13 @@ export function guaranteesHold(
  */
 export function worstStaleness(history: readonly Operation[]): number {
   const completedWrites = history.filter((each) => isWrite(each) && each.status === 'ok');
-  const stalenessOf = (read: Operation): number[] => {
+  const stalenessOf = (read: Operation): number => {
     const candidates = matchingVersions(history, read).map((version) => {
       const newer = completedWrites.filter((write) => isOlder(version, write));
       return Math.max(0, ...newer.map((write) => read.invoke - (write.return as number)));
     });
-    return candidates.length === 0 ? [] : [Math.min(...candidates)];
+    // A read that matches no version exceeds every bound.
+    return Math.min(...candidates);
   };
-  return Math.max(0, ...history.filter(({ op }) => op === 'get').flatMap(stalenessOf));
+  return Math.max(0, ...history.filter(({ op }) => op === 'get').map(stalenessOf));
 }

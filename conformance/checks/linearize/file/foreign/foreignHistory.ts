@@ -9,7 +9,7 @@ import { checkSingleHistory } from '../historyFile.ts';
 import { HistoryFileError, lacksLocation, type LineReader } from '../lineReader.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 import { HeapLimit } from '../../../../base/limits/heapLimit.ts';
-import { decodeChunks } from '../../../../base/io/utf8.ts';
+import { decodeChunks, decodeCutChunks } from '../../../../base/io/utf8.ts';
 import { checkNotJepsen, contradiction, type HistoryForm, type Revision } from '../form.ts';
 import { origin, type Adapter, type ConvertedRecord, type Fields } from './adapter.ts';
 import { recognizeFields } from './fieldNames.ts';
@@ -46,7 +46,7 @@ export async function readForeign(
   source: ForeignSource,
 ): Promise<Revision | undefined> {
   const { reader, name } = source;
-  const text = decodeChunks(bytes, name);
+  const text = (source.recover ? decodeCutChunks : decodeChunks)(bytes, name);
   if (format === 'edn' || format === 'jepsen-log') reader.log.facts.isEdn = true;
   let adapter: Adapter | undefined;
   let initialValue: unknown;

@@ -12,11 +12,12 @@ import { textLines } from './textLines.ts';
  */
 export async function* readJepsenLog(
   source: TextSource,
-  { name, reader }: ForeignSource,
+  file: ForeignSource,
 ): AsyncIterable<SourceRecord> {
+  const { name, reader } = file;
   const edn = new EdnReader();
   let hasBareLines: boolean | undefined;
-  for await (const { text, line } of textLines(source, name)) {
+  for await (const { text, line } of textLines(source, file)) {
     const match = jepsenLogLine.exec(text.trimEnd());
     if (match === null) continue;
     const hasNoPrefix = text.slice(0, match.index).trim() === '';

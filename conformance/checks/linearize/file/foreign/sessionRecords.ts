@@ -24,10 +24,11 @@ const abortedId = '-1';
 
 export async function* readSessionLines(
   source: TextSource,
-  { name, recover, reader }: ForeignSource,
+  file: ForeignSource,
 ): AsyncIterable<SourceRecord> {
+  const { name, recover, reader } = file;
   const transactions = new Map<string, Transaction>();
-  for await (const { text, line } of textLines(source, name)) {
+  for await (const { text, line } of textLines(source, file)) {
     if (text.trim() === '') continue;
     if (reader.log.facts.torn !== undefined) failInvalidLine(name, reader.log.facts.torn);
     const match = sessionLine.exec(text.trim());

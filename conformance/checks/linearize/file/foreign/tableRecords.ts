@@ -24,8 +24,9 @@ import { textLines, type TextLine } from './textLines.ts';
 
 export async function* readTableRecords(
   source: TextSource,
-  { name, recover, reader }: ForeignSource,
+  file: ForeignSource,
 ): AsyncIterable<SourceRecord> {
+  const { name, recover, reader } = file;
   let splitter: RowSplitter | undefined;
   let names: readonly string[] | undefined;
   const columnOf: Partial<Record<Field, number>> = {};
@@ -45,7 +46,7 @@ export async function* readTableRecords(
     });
     return { record, line };
   };
-  for await (const textLine of textLines(source, name)) {
+  for await (const textLine of textLines(source, file)) {
     if (splitter === undefined) {
       const delimiter = headerDelimiter([textLine.text], declaredFields);
       if (delimiter === undefined) continue;

@@ -1,6 +1,7 @@
 /** Splits a stream of text chunks into numbered lines. */
+import { cutCharacter } from '../../../../base/io/utf8.ts';
 import { checkRecordFits, HistoryFileError, lineLengthMax } from '../lineReader.ts';
-import type { TextSource } from './foreignHistory.ts';
+import type { ForeignSource, TextSource } from './foreignHistory.ts';
 
 export interface TextLine {
   readonly text: string;
@@ -10,7 +11,10 @@ export interface TextLine {
   readonly lacksLineBreak: boolean;
 }
 
-export async function* textLines(source: TextSource, name: string): AsyncIterable<TextLine> {
+export async function* textLines(
+  source: TextSource,
+  { name, recover, reader }: ForeignSource,
+): AsyncIterable<TextLine> {
   let text = '';
   let line = 1;
   for await (const chunk of source) {
@@ -28,5 +32,8 @@ export async function* textLines(source: TextSource, name: string): AsyncIterabl
     }
   }
   checkRecordFits(text, name, line);
-  yield { text, line, lacksLineBreak: true };
+  // A line that ends within a character could still be read, but with a wrong last value.
+  const isCut = recover && text.endsWith(cutCharacter);
+  if (isCut) reader.log.facts.torn ??= line;
+  yield { text: isCut ? '' : text, line, lacksLineBreak: true };
 }

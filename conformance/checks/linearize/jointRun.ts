@@ -1,0 +1,157 @@
+/**
+ * Several files may be independent runs, or the parts of one. Unless the user or their format says
+ * which, they are checked in both ways. A stale read in one client's file passes alone if the write
+ * that it missed is in another, and a correct read fails alone if the write that it saw is.
+ *
+ * Invariants:
+ * - Files pass without a gap only if they pass both apart and together.
+ * - A file's violation stands unless the files pass together.
+ */
+import { HistoryError } from '../../base/errors/historyError.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
+import { printable } from '../../base/text/printable.ts';
+import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import type { Columns } from './columns.ts';
+import type { HistoryForm } from './file/form.ts';
+import type { CheckedFile } from './linearizeFiles.ts';
+
+/** The tools that write these formats put a run in one file, and count times from its start. */
+const wholeRunFormats: readonly HistoryForm['format'][] = [
+  'jepsen',
+  'jepsen-log',
+  'porcupine',
+  'plume',
+  'dbcop',
+];
+
+/** Whether the history that was read from the input `name` cannot be part of a larger one. */
+export function isWholeRun(columns: Columns, name: string): boolean {
+  const { files, timeSource, suggested, declaredForm, inferredForm } = columns;
+  // The input is the folder of a run, or selects one of the histories in a file.
+  if (files?.[0]?.file !== name) return true;
+  // etcd's tests use Porcupine's format, but write a file for each client.
+  if (suggested?.model === 'etcd') return false;
+  const format = declaredForm?.format ?? inferredForm?.format;
+  return timeSource === 'lines' || wholeRunFormats.includes(format);
+}
+
+interface RunOptions {
+  readonly merge?: boolean | undefined;
+  readonly separate?: boolean | undefined;
+  readonly limitMs?: number | undefined;
+}
+
+export function checkRunFlags({ merge, separate }: RunOptions): void {
+  if (merge === true && separate === true)
+    throw new HistoryError('--merge and --separate contradict each other: pass only one');
+}
+
+export const mergedName = (files: readonly string[]): string => files.join(' + ');
+
+/** Checks these files as one history, and accepts no gap. */
+type CheckMerged = (files: readonly string[], limitMs: number) => Promise<readonly CheckedFile[]>;
+
+interface JointResult {
+  readonly results: readonly CheckedFile[];
+  /** The gaps that belong to no single file. */
+  readonly runGaps: readonly Gap[];
+}
+
+/** Compares the results of files that were checked apart with their result as one run. */
+export async function checkJointRun(
+  results: readonly CheckedFile[],
+  options: RunOptions,
+  checkMerged: CheckMerged,
+): Promise<JointResult> {
+  const unchanged = { results, runGaps: [] };
+  const parts = results.filter((each) => !each.isWholeRun && each.operations > 0);
+  const files = [...new Set(parts.map(({ file }) => file))];
+  if (options.separate === true || files.length < 2) return unchanged;
+  const hasViolation = parts.some(({ verdict }) => verdict === 'violation');
+  const passApart = parts.every((each) => verdictBeforePolicy(each) === 'ok');
+  if (!passApart && !parts.some(mayNeedOthers)) return unchanged;
+  let merged: CheckedFile;
+  try {
+    merged = (await checkMerged(files, options.limitMs ?? defaultLimitMs(parts)))[0]!;
+  } catch (cause) {
+    // Not even an interruption may hide a violation.
+    if (hasViolation) return unchanged;
+    if (!(cause instanceof HistoryError || cause instanceof UsageError)) throw cause;
+    return { results, runGaps: passApart ? [unmergeableGap(files, cause)] : [] };
+  }
+  if (passApart) return { results, runGaps: disagreementGaps(parts, merged) };
+  const verdict = verdictBeforePolicy(merged);
+  if (verdict !== 'ok' && (verdict !== 'violation' || hasViolation)) return unchanged;
+  const doubtful = new Set(parts.filter(mayNeedOthers));
+  return {
+    results: results.map((each) => (doubtful.has(each) ? undecided(each, files, merged) : each)),
+    runGaps: [],
+  };
+}
+
+const isLackOfEvidence = ({ id }: Gap): boolean => id === 'nothing-checked';
+
+/** Another file may have the writes that this one reads, or the reads of what it writes. */
+const mayNeedOthers = ({ verdict, gaps }: CheckedFile): boolean =>
+  verdict === 'violation' || gaps.some(isLackOfEvidence);
+
+const limitMsMin = 10_000;
+const slowdownMax = 10;
+
+/**
+ * Independent runs that overlap in time may have countless orders. The search for one is short,
+ * since --merge can still ask for the full one.
+ */
+function defaultLimitMs(parts: readonly CheckedFile[]): number {
+  const apartMs = 1000 * parts.reduce((sum, { seconds }) => sum + seconds, 0);
+  return Math.max(limitMsMin, slowdownMax * apartMs);
+}
+
+function unmergeableGap(files: readonly string[], { message }: Error): Gap {
+  const text = `the ${files.length} histories may be one run, but cannot be checked together: ${message}`;
+  const next =
+    'Pass --separate if each file is a run of its own. If they are one run, correct that problem.';
+  return gap('separate-files', printable(text), { next });
+}
+
+/** For files that pass apart. A gap that one of them has too is already reported. */
+function disagreementGaps(parts: readonly CheckedFile[], merged: CheckedFile): Gap[] {
+  const keyOf = ({ id, name }: Gap): string => `${id}:${name}`;
+  const known = new Set(parts.flatMap(({ gaps }) => gaps.map(keyOf)));
+  const added = merged.gaps.find((each) => each.isFatal && !known.has(keyOf(each)));
+  const problem = verdictBeforePolicy(merged) === 'ok' ? added?.text : merged.reason;
+  if (problem === undefined) return [];
+  const outcome = merged.verdict === 'violation' ? 'fail together' : 'have no verdict together';
+  const text = `the ${parts.length} histories may be one run, and ${outcome}: ${problem}`;
+  return [gap('separate-files', printable(text))];
+}
+
+/** The gap is fatal, since accepting it would let a file pass that may have rightly failed. */
+function undecided(part: CheckedFile, files: readonly string[], merged: CheckedFile): CheckedFile {
+  const { file, model, operations, steps, seconds, inferredForm, view } = part;
+  const alone = part.verdict === 'violation' ? 'fails' : 'has no evidence';
+  const outcomes =
+    merged.verdict === 'violation'
+      ? `this one ${alone} alone, but they fail as one run: ${merged.reason}`
+      : `they pass as one run, but this one ${alone} alone: ${part.reason}`;
+  const reason = printable(`the ${files.length} histories may belong together: ${outcomes}`);
+  const next = 'Pass --merge if the files are one run, and --separate if they are not.';
+  const verdict = 'unknown';
+  return {
+    file,
+    model,
+    verdict,
+    reason,
+    operations,
+    steps,
+    seconds,
+    claims: part.claims.map(({ violation: _, ...claim }) => claim),
+    gaps: [
+      gap('undecided', reason, { subject: file, next }),
+      ...part.gaps.filter((each) => !isLackOfEvidence(each)),
+    ],
+    ...(inferredForm && { inferredForm }),
+    ...(view && { view: { ...view, verdict, reason } }),
+  };
+}
