@@ -1,12 +1,11 @@
 // A stored state graph as a transition system. Its states are converted only when they are visited.
 
-import { isSame, setOf, StateTable, ValueIds, type Value } from '../engine/entry/values.ts';
+import { isSame, StateTable, ValueIds, type Value } from '../engine/entry/values.ts';
 import { rowOf, type StateGraph } from '../graph/graph.ts';
 import type { ParameterNames } from '../spec/parameterNames.ts';
 import type { TlaValue } from '../value/value.ts';
 import type {
   Call,
-  Explanation,
   PartialState,
   State,
   Transition,
@@ -17,11 +16,8 @@ export interface GraphTransition extends Transition {
   readonly edge: number;
 }
 
-/** The parameters whose arguments do not pass the call's filters. */
-const mismatchedParams = ({ args }: Pick<Transition, 'args'>, call: Call): string[] =>
-  [...args].flatMap(([name, value]) =>
-    call.args.get(name)?.accepts(() => value, true) === false ? name : [],
-  );
+const passesFilters = ({ args }: Pick<Transition, 'args'>, call: Call): boolean =>
+  [...args].every(([name, value]) => call.args.get(name)?.accepts(() => value, true) !== false);
 
 export class GraphSystem implements TransitionSystem {
   readonly variables: readonly string[];
@@ -88,28 +84,9 @@ export class GraphSystem implements TransitionSystem {
     const found: GraphTransition[] = [];
     for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge++) {
       const label = this.#labels[edgeLabel[edge]!]!;
-      if (call && (label.action !== call.action || mismatchedParams(label, call).length > 0))
-        continue;
+      if (call && (label.action !== call.action || !passesFilters(label, call))) continue;
       found.push({ ...label, edge, state: this.stateOf(edgeTarget[edge]!) });
     }
     return found;
-  }
-
-  /**
-   * A graph does not record the conditions of actions, so the only reason that it can give is that
-   * the action is enabled for other values of one argument.
-   */
-  explain(states: readonly State[], call: Call): Explanation | undefined {
-    for (const state of states) {
-      const nearMisses = this.transitions(state, { ...call, args: new Map() }).filter(
-        (each) => mismatchedParams(each, call).length === 1,
-      );
-      if (nearMisses.length === 0) continue;
-      const param = mismatchedParams(nearMisses[0]!, call)[0]!;
-      const others = nearMisses.filter((each) => mismatchedParams(each, call)[0] === param);
-      const domain = setOf(others.map(({ args }) => args.get(param)!));
-      return { state, conjuncts: [], argument: { param, domain } };
-    }
-    return undefined;
   }
 }

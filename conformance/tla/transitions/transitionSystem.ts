@@ -1,6 +1,6 @@
-// The interface that every check needs from a model: its initial states, the successors of a state,
-// and the reason why a step is not allowed. `GraphSystem` answers from a stored state graph and
-// needs no Java. `EngineSystem` evaluates the spec, and is not limited by the bounds of a model.
+// The interface that every check needs from a model: its initial states, and the successors of a
+// state. `GraphSystem` answers from a stored state graph and needs no Java. `EngineSystem` evaluates
+// the spec, is not limited by the bounds of a model, and can explain why a step is not allowed.
 
 import type { ArgumentFilter, PartialState, State } from '../engine/entry/programs.ts';
 import { EvaluationError, type Value } from '../engine/entry/values.ts';
@@ -32,8 +32,7 @@ export interface Explanation {
   /** The state in which the action comes closest to being enabled. */
   readonly state: State;
   /**
-   * The conjuncts that fail after the evaluation has got furthest. There are several if they tie,
-   * and none for a state graph.
+   * The conjuncts that fail after the evaluation has got furthest. There are several if they tie.
    */
   readonly conjuncts: readonly FalseConjunct[];
   /**
@@ -50,8 +49,6 @@ export interface TransitionSystem {
   successors(state: State, call?: Call): readonly State[];
   /** The steps of a state, with their actions and arguments. */
   transitions(state: State): readonly Transition[];
-  /** Explains why a call has no step from any of these states. Undefined if no reason is found. */
-  explain(states: readonly State[], call: Call): Explanation | undefined;
 }
 
 /** An action cannot be evaluated in a state. This is an error in the spec, never a false guard. */

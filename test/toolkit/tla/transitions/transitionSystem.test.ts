@@ -98,9 +98,6 @@ describe.skipIf(!hasJava)('a transition system', () => {
     expect(guards(call('Take', 1))).toEqual([String.raw`n \notin held`]);
     expect(guards(call('Drop'))).toEqual(['held = {1, 2}', String.raw`3 \in held`]);
     expect(engine.explain([stateHoldingOne], call('Take', 9))?.argument?.param).toBe('n');
-    expect(textOf(graph.explain([stateHoldingOne], call('Take', 1))!.argument!.domain!)).toBe(
-      '{2, 3}',
-    );
   });
 
   it('identifies actions that cannot change the state', () => {
