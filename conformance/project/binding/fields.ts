@@ -99,7 +99,7 @@ export function rejectUnknownFields(binding: { readonly name: string }): void {
 
 /** A recorded spec may be a copy of a binding. */
 export function rejectUnknownRecordedFields(spec: { readonly name: string }): void {
-  const known = ['records', ...pureFields, ...runningFields];
+  const known = ['records', 'runConstants', ...pureFields, ...runningFields];
   rejectFieldsBeyond(known, spec, `the recorded spec ${spec.name}`);
 }
 
