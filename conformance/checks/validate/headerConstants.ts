@@ -1,12 +1,9 @@
 /**
  * Chooses between the cfg's value of a constant and the one in a run's header.
  *
- * | The header gives                                        | The run is checked with              |
- * | ------------------------------------------------------- | ------------------------------------ |
- * | What the cfg lacks, or a recorded spec leaves to it     | The header's value                   |
- * | A set of names, none taken from another constant        | The header's value                   |
- * | A number, a string, a boolean or a model value          | The cfg's, and then the header's too |
- * | Any other collection                                    | The header's, and then the cfg's too |
+ * A run is checked with all of its header's values, and then with all of the cfg's. In both readings
+ * it keeps what the cfg lacks, what a recorded spec leaves to it, and its own sets of names. The
+ * header comes first, because the cfg's other values need not fit those names.
  *
  * Invariant: a program can name its participants, but cannot pass by stating its own limit.
  */
@@ -20,7 +17,7 @@ import { ValueError } from '../../tla/value/valueError.ts';
 import type { LoadedModel } from './loadModel.ts';
 
 export interface RunConstants {
-  /** The header's values that replace the cfg's. */
+  /** The header's values, which replace the cfg's. */
   readonly values: Values;
   readonly notes: readonly string[];
   readonly gaps: readonly Gap[];
@@ -29,13 +26,10 @@ export interface RunConstants {
 }
 
 const isName = (value: TlaValue): boolean => typeof value === 'string' || isModelValue(value);
-const isScalar = (value: TlaValue): boolean => typeof value !== 'object' || isModelValue(value);
 
 export function settleConstants(model: LoadedModel, run: string, header: Values): RunConstants {
   const table = new ValueTable();
   const inCfg = header.size === 0 ? new Map<string, TlaValue>() : literalsOf(model.cfg, table);
-  const values = new Map(header);
-  const otherValues = new Map(header);
   const notes: string[] = [];
   const gaps: Gap[] = [];
   const conflicting: string[] = [];
@@ -43,27 +37,21 @@ export function settleConstants(model: LoadedModel, run: string, header: Values)
     const own = inCfg.get(name);
     if (isLeftToRuns(model, name)) continue;
     if (own !== undefined && table.intern(own) === table.intern(value)) continue;
-    if (isScalar(value) || (own !== undefined && isScalar(own))) {
-      values.delete(name);
+    if (!namesParticipants(name, value, inCfg)) {
       conflicting.push(name);
-      notes.push(
-        `the cfg's ${name} is used, not the header's; to use that, pass ${flagFor(name, value)}`,
-      );
-    } else if (!namesParticipants(name, value, inCfg)) {
-      otherValues.delete(name);
-      conflicting.push(name);
-    } else if (widensStrings(value, own)) {
-      gaps.push(
-        gap('beyond-graph', `${run}: its header widens ${name} to ${canonicalText(value)}`),
-      );
+      notes.push(`the header's ${name} is used, but the run must match with the cfg's too`);
+    } else if (hasOtherNames(value, own)) {
+      const text = `${run}: its header has ${name} = ${canonicalText(value)}, with names that the cfg lacks`;
+      gaps.push(gap('beyond-graph', text));
     } else notes.push(`the header's ${name} is used, not the cfg's`);
   }
-  if (conflicting.length === 0) return { values, notes, gaps, conflict: undefined };
+  if (conflicting.length === 0) return { values: header, notes, gaps, conflict: undefined };
   const flags = conflicting.map((name) => flagFor(name, header.get(name)!)).join(' ');
-  const text = `${run}: its header and the cfg differ in ${conflicting.join(', ')}, and the run is known to pass with only one of them`;
+  const text = `${run}: it matches with its header's ${conflicting.join(', ')}, but is not known to match with the cfg's`;
   const next = `If the header is right, pass ${flags}. Otherwise remove that from its "constants".`;
-  const conflict = { values: otherValues, gap: gap('conflicting-constant', text, { next }) };
-  return { values, notes, gaps, conflict };
+  const values = new Map([...header].filter(([name]) => !conflicting.includes(name)));
+  const conflict = { values, gap: gap('conflicting-constant', text, { next }) };
+  return { values: header, notes, gaps, conflict };
 }
 
 function flagFor(name: string, value: TlaValue): string {
@@ -93,6 +81,7 @@ const elementsOf = (value: TlaValue | undefined): readonly TlaValue[] =>
 
 /** A set that gains a name from another constant changes a role, as when a user joins `Admins`. */
 function namesParticipants(name: string, value: TlaValue, inCfg: Values): boolean {
+  if (inCfg.has(name) && !(inCfg.get(name) instanceof Set)) return false;
   const elements = elementsOf(value);
   const own = elementsOf(inCfg.get(name));
   const known = [...inCfg.values()].flatMap((each) => [each, ...elementsOf(each)]);
@@ -101,11 +90,10 @@ function namesParticipants(name: string, value: TlaValue, inCfg: Values): boolea
 }
 
 /** Model values only bound a model, but strings name particular things. */
-function widensStrings(value: TlaValue, inCfg: TlaValue | undefined): boolean {
-  const elements = elementsOf(value);
+function hasOtherNames(value: TlaValue, inCfg: TlaValue | undefined): boolean {
   const own = elementsOf(inCfg);
-  const isKept = (each: TlaValue): boolean => typeof each === 'string' && elements.includes(each);
-  return own.length > 0 && elements.length > own.length && own.every(isKept);
+  if (inCfg === undefined || own.some(isModelValue)) return false;
+  return elementsOf(value).some((each) => !own.includes(each));
 }
 
 /** The names that a recorded spec's `runConstants` stands for. */
