@@ -17,10 +17,27 @@ export function closestName(word: string, names: Iterable<string>): string | und
   return closest;
 }
 
-/** Whether `name` may stand for one of `known`, as `Result`, `reslt` and `resultOf` do for `result`. */
+/** What `lastClient` and `last_client` have in common. */
+export const spellingOf = (name: string): string => name.replaceAll(/[_-]/g, '').toLowerCase();
+
+/**
+ * Whether `name` is one of `known` but for its style or one slip, as `Result` and `reslt` are
+ * `result`. This is stricter than `closestName`, since it decides verdicts: a short word or another
+ * first letter makes another word, as in `env` and `end`, or `lock` and `clock`.
+ */
+export function isSpeltLike(name: string, known: readonly string[]): boolean {
+  const word = spellingOf(name);
+  return known.map(spellingOf).some((other) => {
+    if (word === other) return true;
+    if (Math.min(word.length, other.length) < 4 || word[0] !== other[0]) return false;
+    return Math.abs(word.length - other.length) <= 1 && editDistance(word, other) <= 1;
+  });
+}
+
+/** Whether `name` or one of its words is spelt like one of `known`, as `resultOf` is for `result`. */
 export function resemblesAny(name: string, known: readonly string[]): boolean {
   const words = [name, ...name.split(/[\W_]+|(?=[A-Z])/)];
-  return words.some((word) => known.includes(word) || closestName(word, known) !== undefined);
+  return words.some((word) => isSpeltLike(word, known));
 }
 
 /** The `count` names that are most like `word`, however far they are from it. */

@@ -71,9 +71,7 @@ export async function followTrace(
   const openLog = createLogSource(path, from);
   const map = mappingPath(options.map, from);
   const validator = await createIncrementalValidator(target, options);
-  const { modelValues, declarations } = validator;
-  const { constants, variables } = declarations;
-  const reader = await createReader({ ...options, name, map, modelValues, constants, variables });
+  const reader = await createReader({ ...options, name, map, ...validator.specNames });
   return new Follower(name, reader, validator, options).follow(openLog);
 }
 

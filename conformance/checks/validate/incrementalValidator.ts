@@ -31,9 +31,11 @@ import {
   loadTargetModel,
   targetRules,
   snapshotGaps,
+  specNamesOf,
   traceVerdict,
   type ValidationTarget,
   type ValidatedTrace,
+  type SpecNames,
   type ValidateOptions,
   type ValidateOutcome,
 } from './validateTraces.ts';
@@ -92,8 +94,7 @@ interface RunEnding extends Partial<Remarks>, Pick<MergedTrace, 'doubts'> {
 }
 
 export class IncrementalValidator {
-  readonly modelValues: ReadonlySet<string>;
-  readonly declarations: TracePlan['spec']['declarations'];
+  readonly specNames: SpecNames;
   readonly #limits: TlcLimits & Limits;
   readonly #stepsMax: number;
   readonly #coverage: CoverageCounter;
@@ -118,8 +119,7 @@ export class IncrementalValidator {
     private readonly plan: TracePlan,
     private readonly options: ValidateOptions,
   ) {
-    this.modelValues = plan.model.modelValues;
-    this.declarations = plan.spec.declarations;
+    this.specNames = specNamesOf(target, plan.model);
     this.#limits = { signal: new AbortController().signal, ...limitsOf(target, options) };
     this.#stepsMax = options.stepsMax ?? statesMaxDefault;
     this.#coverage = new CoverageCounter(plan);

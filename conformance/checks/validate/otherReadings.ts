@@ -32,7 +32,10 @@ export interface OtherReading {
   readonly stallMax?: number;
 }
 
-type Matches = (run: MergedTrace, stallMax: number | undefined) => Promise<boolean>;
+/** It is `unknown` if the search gave up, so that higher limits may give another answer. */
+export type ReadingVerdict = 'matched' | 'rejected' | 'unknown';
+
+type Judge = (run: MergedTrace, stallMax: number | undefined) => Promise<ReadingVerdict>;
 
 /**
  * Independent runs without times have countless orders, and a full search would take minutes to
@@ -43,33 +46,36 @@ const jointStallMax = 20_000;
 export async function withOtherReadings(
   first: readonly TraceResult[],
   readings: readonly OtherReading[],
-  matches: Matches,
-): Promise<readonly TraceResult[]> {
+  judge: Judge,
+): Promise<{ readonly results: readonly TraceResult[]; readonly hasGivenUp: boolean }> {
   const results = [...first];
+  let hasGivenUp = false;
   for (const reading of [...readings, ...first.flatMap(sequentialReading)]) {
     const { indexes, condition } = reading;
     const rejected = indexes.filter((i) => results[i]!.rejection !== undefined);
-    if (indexes.every((i) => isMatched(results[i]!))) {
-      if (await isReadingMatched(reading, matches)) continue;
+    const areMatched = indexes.every((i) => isMatched(results[i]!));
+    const mayBeExplained = rejected.length > 0 && condition !== undefined;
+    if (!areMatched && !mayBeExplained) continue;
+    const verdict = await judgeReading(reading, judge);
+    hasGivenUp ||= verdict === 'unknown';
+    if (areMatched && verdict !== 'matched')
       results[indexes[0]!] = withGap(results[indexes[0]!]!, reading.gap);
-    } else if (rejected.length > 0 && condition !== undefined) {
-      if (!(await isReadingMatched(reading, matches))) continue;
+    if (mayBeExplained && verdict === 'matched')
       for (const i of rejected) results[i] = undecided(results[i]!, condition, reading.gap.next);
-    }
   }
-  return results;
+  return { results, hasGivenUp };
 }
 
-/** A reading that is invalid, such as one whose constants fail an assumption, does not match. */
-async function isReadingMatched(
+/** A reading that is invalid, such as one whose constants fail an assumption, is rejected. */
+async function judgeReading(
   { read, stallMax }: OtherReading,
-  matches: Matches,
-): Promise<boolean> {
+  judge: Judge,
+): Promise<ReadingVerdict> {
   try {
     const run = read();
-    return run !== undefined && (await matches(run, stallMax));
+    return run === undefined ? 'rejected' : await judge(run, stallMax);
   } catch (error) {
-    if (error instanceof UsageError) return false;
+    if (error instanceof UsageError) return 'rejected';
     throw error;
   }
 }

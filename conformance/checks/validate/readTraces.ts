@@ -17,6 +17,7 @@ import { findJointRuns } from '../../project/recording/jointRuns.ts';
 import { groupRuns, mergeRuns, type MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import { emptyRecording, NoEventsError } from '../../project/recording/noEventsError.ts';
 import { omittedFileGaps } from '../../project/recording/omittedFiles.ts';
+import { withoutCommonName } from '../../project/recording/processNames.ts';
 import {
   createReader,
   readOpeningText,
@@ -161,7 +162,7 @@ async function readRuns(
     hash.update(JSON.stringify(omitted));
     recordings[0] = { ...recordings[0]!, gaps: [...(recordings[0]!.gaps ?? []), ...omitted] };
   }
-  return groupRuns(recordings, merge);
+  return groupRuns(mappingFile === undefined ? recordings : withoutCommonName(recordings), merge);
 }
 
 export function mappingPath(

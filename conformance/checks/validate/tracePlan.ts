@@ -297,8 +297,11 @@ export class TracePlan {
     const unread = new UnreadFields();
     for (const { event, steps } of events.filter((each) => each.event.hasSpareArgs)) {
       const params = steps.flatMap(({ action }) => this.model.actions.at(action)?.params ?? []);
-      for (const args of event.args)
-        unread.add(Object.fromEntries(args), params, ` (pick of ${event.actions.join(', ')})`);
+      const where = ` (pick of ${event.actions.join(', ')})`;
+      for (const args of event.args) {
+        const lacking = params.filter((param) => !args.has(param));
+        unread.add(Object.fromEntries(args), params, where, lacking);
+      }
     }
     return unread;
   }

@@ -21,6 +21,7 @@ import { delayedLine } from '../../project/recording/lanes.ts';
 import { assumedPrecisionGaps } from '../../project/recording/precisionAudit.ts';
 import { joinRemarks, type Remarks } from '../../project/recording/remarks.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
+import type { ParametersOf } from '../../project/recording/unreadFields.ts';
 import { checkBinding } from '../../project/binding/contract.ts';
 import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -42,6 +43,7 @@ import {
   decodedReading,
   withOtherReadings,
   type OtherReading,
+  type ReadingVerdict,
 } from './otherReadings.ts';
 import { readTraces, type LoadedTraces, type TraceDeclarations } from './readTraces.ts';
 import { withSilentMax, type Rejection } from './rejection.ts';
@@ -304,25 +306,40 @@ async function readAndValidate(
   // A binding's `lower` converts the program's own log files into recordings.
   const files =
     (await target.binding?.lower?.(resolveRecordingPaths(paths, options.from))) ?? paths;
-  return validateLoaded(target, model, await readTracesFor(model, files, options), options);
+  return validateLoaded(target, model, await readTracesFor(target, model, files, options), options);
+}
+
+export interface SpecNames {
+  readonly modelValues: ReadonlySet<string>;
+  readonly constants: readonly string[];
+  readonly variables: readonly string[];
+  readonly parametersOf: ParametersOf;
 }
 
 export function readTracesFor(
+  target: ValidationTarget,
   model: LoadedModel,
   files: readonly string[],
   options: ValidateOptions,
 ): Promise<LoadedTraces> {
+  return readTraces(files, { ...options, ...specNamesOf(target, model) });
+}
+
+/** The names by which a recording is read. */
+export function specNamesOf(target: ValidationTarget, model: LoadedModel): SpecNames {
+  const { actions, modelValues } = model;
   const { constants, variables } = model.spec.declarations;
-  return readTraces(files, {
-    ...options,
-    constants,
-    variables,
-    modelValues: model.modelValues,
-    parametersOf: (name) => {
-      const action = model.actions.named(name);
-      return action && model.actions.withBoundNames(action).params;
-    },
-  });
+  const { composed } = bindingRules(target.binding ?? {});
+  const ofAction: ParametersOf = (name) => {
+    const action = actions.named(name);
+    return action && actions.withBoundNames(action).params;
+  };
+  const ofComposed: ParametersOf = (name) =>
+    Object.hasOwn(composed, name)
+      ? composed[name]!.flatMap((each) => ofAction(each) ?? [])
+      : undefined;
+  const parametersOf: ParametersOf = (name) => ofAction(name) ?? ofComposed(name);
+  return { modelValues, constants, variables, parametersOf };
 }
 
 /** Every entry point that has whole runs gets its verdict here. */
@@ -361,10 +378,12 @@ export async function validateLoaded(
     ...loadedTraces.readings.map((each) => decodedReading(each, decode)),
     ...runs.flatMap(constantsReading),
   ];
-  const found = await runValidators(target, new TracePlan(model, rules), runs, readings, options);
+  const plan = new TracePlan(model, rules);
+  const { hasGivenUp, ...found } = await runValidators(target, plan, runs, readings, options);
   const isInterrupted = options.signal?.aborted === true;
   const isFinished =
     !isInterrupted &&
+    !hasGivenUp &&
     !found.errors?.length &&
     found.traces.every(({ verdict }) => verdict !== 'unknown');
   if (
@@ -441,13 +460,15 @@ async function judgeTraces(
  * Checks one more reading of a run. A search that the engine gives up is left at that, unless the
  * spec `needsTlc`: many files have too many orders for TLC as well.
  */
-async function matchesRun(
+async function judgeOtherRun(
   target: ValidationTarget,
   model: LoadedModel,
   run: MergedTrace,
   options: ValidateOptions,
   { needsTlc, stallMax }: { readonly needsTlc: boolean; readonly stallMax: number | undefined },
-): Promise<boolean> {
+): Promise<ReadingVerdict> {
+  // An interrupted validation still reports the rejections that it has found.
+  if (options.signal?.aborted) return 'unknown';
   const firstPlan = new TracePlan(model, targetRules(target, model, [run]));
   const results = await judgeWithSecondAttempts(firstPlan, [run], async (plan, traces) => {
     if (needsTlc) return (await judgeTraces(target, plan, traces, options)).results;
@@ -455,7 +476,8 @@ async function matchesRun(
     const { decided } = await engine.judge(traces);
     return traces.map((trace) => decided.get(trace) ?? { trace, matched: -1 });
   });
-  return results.every(isMatched);
+  if (results.every(isMatched)) return 'matched';
+  return results.some(({ rejection }) => rejection) ? 'rejected' : 'unknown';
 }
 
 async function runValidators(
@@ -464,7 +486,7 @@ async function runValidators(
   recorded: readonly MergedTrace[],
   readings: readonly OtherReading[],
   options: ValidateOptions,
-): Promise<ValidationFindings> {
+): Promise<ValidationFindings & { readonly hasGivenUp: boolean }> {
   const endMs = performance.now() + (options.timeoutMs ?? timeoutMsDefault);
   const attempts: Awaited<ReturnType<typeof judgeTraces>>[] = [];
   const laterOptions = (): ValidateOptions => {
@@ -477,12 +499,9 @@ async function runValidators(
     return attempts.at(-1)!.results;
   });
   const needsTlc = first.some(({ judgedBy }) => judgedBy === 'tlc');
-  // An interrupted validation still reports the rejections that it has found.
-  const results = options.signal?.aborted
-    ? first
-    : await withOtherReadings(first, readings, (run, stallMax) =>
-        matchesRun(target, plan.model, run, laterOptions(), { needsTlc, stallMax }),
-      );
+  const { results, hasGivenUp } = await withOtherReadings(first, readings, (run, stallMax) =>
+    judgeOtherRun(target, plan.model, run, laterOptions(), { needsTlc, stallMax }),
+  );
   const tlcRuns = attempts.flatMap(({ tlc }) => tlc.runs);
   const specErrors = results.flatMap(({ specError }) => specError ?? []);
   // If another trace was rejected, report that rejection instead of throwing.
@@ -512,6 +531,7 @@ async function runValidators(
     traces,
     matchedSteps,
     knownBad: negativeControls,
+    hasGivenUp,
     cached: false,
     seconds: tlcRuns.reduce((sum, { reached: progress }) => sum + progress.seconds, 0),
     tlc: tlcRuns.find(({ reached: progress }) => progress.version !== '')?.reached.version ?? '',

@@ -38,7 +38,7 @@ import {
   type Precision,
   type Span,
 } from './times.ts';
-import { UnreadFields } from './unreadFields.ts';
+import { lackingParameters, UnreadFields, type ParametersOf } from './unreadFields.ts';
 
 type Json = Record<string, unknown>;
 
@@ -99,6 +99,7 @@ export interface ReaderOptions extends DecodeOptions {
   readonly name: string;
   /** The names of the spec's variables. */
   readonly variables?: readonly string[];
+  readonly parametersOf?: ParametersOf | undefined;
   /** Whether the lines of a process keep their order if their times overlap, unless the header says. */
   readonly sequential?: boolean | undefined;
   /** The tick of the clocks that wrote dates or OTLP, if the user declares it. */
@@ -416,10 +417,11 @@ export class EventReader {
     };
   }
 
-  #checkSpelling(json: Json): void {
+  #checkSpelling(json: Json, actions: readonly string[]): void {
     if (Object.keys(json).every((name) => eventFields.includes(name))) return;
     const { name, intendedField } = findMisspeltField(json) ?? {};
-    this.unreadFields.add(json, eventFields.concat(name ?? []));
+    const lacking = lackingParameters(actions, json['args'], this.#options.parametersOf);
+    this.unreadFields.add(json, eventFields.concat(name ?? []), '', lacking);
     if (name === undefined) return;
     if (!ambiguousAliases.includes(name.toLowerCase()))
       this.fail(`unknown field \`${name}\`: did you mean \`${intendedField}\`?`);
@@ -446,7 +448,7 @@ export class EventReader {
     this.#hasWrittenClock = 'clock' in json;
     if (typeof process !== 'string') this.fail('the process is not a string');
     const actions = this.#parseActions(json);
-    this.#checkSpelling(json);
+    this.#checkSpelling(json, actions);
     const span = this.#parseSpan(json, process);
     if (this.#times.hasMixedZones)
       this.addGapOnce('mixed-clocks', 'zones', this.#line, mixedZonesText, {

@@ -6,6 +6,7 @@
  * Times tell nothing: one process may well start after another has written its last line.
  */
 import { ValueTable } from '../../tla/value/table.ts';
+import { sharedProcess } from './processNames.ts';
 import type { Recording, Values } from './recording.ts';
 
 type Run = readonly Recording[];
@@ -43,7 +44,8 @@ const mayBePart = (run: Run): boolean =>
   run.some(({ events, isOfStates }) => events.length > 0 && isOfStates !== true);
 
 function mayShareRun(a: Recording, b: Recording, table: ValueTable): boolean {
-  if (a.process === b.process || (a.run !== undefined && b.run !== undefined)) return false;
+  if (a.run !== undefined && b.run !== undefined) return false;
+  if (sharedProcess(a, b) !== undefined) return false;
   return agree(a.constants, b.constants, table) && agree(a.start?.values, b.start?.values, table);
 }
 

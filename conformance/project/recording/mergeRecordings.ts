@@ -14,6 +14,7 @@ import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import { sortByTime } from './lanes.ts';
+import { sharedProcess } from './processNames.ts';
 import {
   citation,
   type Recording,
@@ -132,11 +133,12 @@ function byClock(a: RecordedEvent, b: RecordedEvent): number {
 
 /** Rejects two recordings of the same process, because they have no meaningful merge order. */
 function assertDistinct(recordings: readonly Recording[]): void {
-  for (const [process, [first, second]] of groupBy(recordings, (each) => each.process)) {
-    if (second === undefined) continue;
+  for (const [i, second] of recordings.entries()) {
+    const first = recordings.slice(0, i).find((each) => sharedProcess(each, second) !== undefined);
+    if (first === undefined) continue;
     throw new UsageError(
       'one-process',
-      `${first!.file} and ${second.file} are both recordings of process ${process}`,
+      `${first.file} and ${second.file} are both recordings of process ${sharedProcess(first, second)}`,
       'Give each process its own name, or validate the files one by one.',
     );
   }

@@ -20,10 +20,18 @@ function ifReadable<T>(read: () => T): T | undefined {
   }
 }
 
-function headerOf(path: string): Record<string, unknown> {
-  const [line = ''] = previewText(readHead(path, headerBytesMax)).split('\n');
+/** The fields of one of the first lines of a file. */
+function fieldsOfLine(path: string, index: number): Record<string, unknown> {
+  const line = previewText(readHead(path, headerBytesMax)).split('\n')[index] ?? '';
   const json: unknown = JSON.parse(line);
-  return isObject(json) && json['bisim'] === 'trace' ? json : {};
+  return isObject(json) ? json : {};
+}
+
+/** Whether a file starts with a process that `recording` has, by the rule of `sharedProcess`. */
+function startsWithProcessOf(recording: Recording, path: string, inHeader: unknown): boolean {
+  if (recording.process !== inHeader) return false;
+  const { process } = ifReadable(() => fieldsOfLine(path, 1)) ?? {};
+  return process === undefined || recording.events.some((each) => each.process === process);
 }
 
 /** The files of the recordings are relative to `from`. */
@@ -39,10 +47,12 @@ export function omittedFileGaps(recordings: readonly Recording[], from: string):
       .slice(0, filesMax),
   );
   return others.flatMap((file) => {
-    const { run, process } = ifReadable(() => headerOf(resolve(from, file))) ?? {};
-    const ofRun = named.filter((each) => each.run === run);
+    const path = resolve(from, file);
+    const { bisim, run, process } = ifReadable(() => fieldsOfLine(path, 0)) ?? {};
+    const ofRun = named.filter((each) => bisim === 'trace' && each.run === run);
     // Another file of a process that was given is a copy, or comes from an earlier run.
-    if (ofRun.length === 0 || ofRun.some((each) => each.process === process)) return [];
+    if (ofRun.length === 0 || ofRun.some((each) => startsWithProcessOf(each, path, process)))
+      return [];
     const text = `${file} records another process of the run ${ofRun[0]!.run}, but was not given`;
     const next = `Pass ${file} too. If it is of another run, give each run its own name.`;
     return [gap('separate-files', text, { next, location: { file, line: 1 } })];

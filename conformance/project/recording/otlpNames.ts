@@ -4,10 +4,7 @@
  */
 import type { MappedEvent } from './logMapping.ts';
 import type { OtlpRecord } from './otlp.ts';
-import type { UnreadFields } from './unreadFields.ts';
-
-/** The parameters of one of the spec's actions; undefined for any other name. */
-export type ParametersOf = (action: string) => readonly string[] | undefined;
+import type { ParametersOf, UnreadFields } from './unreadFields.ts';
 
 const notesMax = 20;
 
@@ -42,15 +39,20 @@ export class NameMapping {
           `the attribute ${key} is read as ${parameter}; a mapping can choose another`,
         );
     }
-    this.#noteUnread(record, ['event.name', ...parameters, ...keyByParameter.values()]);
+    const lacking = parameters.filter((parameter) => !keyByParameter.has(parameter));
+    this.#noteUnread(record, ['event.name', ...keyByParameter.values()], lacking);
     const args = [...keyByParameter].map(
       ([parameter, key]) => [parameter, attributes[key]!] as const,
     );
     return { action: name, args: Object.fromEntries(args) };
   }
 
-  #noteUnread({ name, attributes, events, isError }: OtlpRecord, readKeys: string[]): void {
-    this.unread.add(attributes, readKeys, ' (attribute)');
+  #noteUnread(
+    { name, attributes, events, isError }: OtlpRecord,
+    readKeys: readonly string[],
+    lacking: readonly string[],
+  ): void {
+    this.unread.add(attributes, readKeys, ' (attribute)', lacking);
     for (const event of events) this.unread.add({ [event.name]: 0 }, [], ' (span event)');
     // A call that failed may not have taken its step, which only a mapping can tell.
     if (isError) this.unread.addSignificant('status', ` (an error, in a span ${name})`);

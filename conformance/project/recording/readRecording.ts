@@ -119,7 +119,8 @@ export class LineSplitter {
   readonly #lineRuns = new LineBlockSplitter();
   readonly #decodeLine: typeof decodeCutLine;
   #line = 1;
-  #hasCrInFirstLine = false;
+  /** Blank lines are not counted. */
+  readonly #lineCounts = { withCr: 0, withoutCr: 0 };
 
   constructor(name: string, { map }: Pick<ReadRecordingOptions, 'map'>) {
     this.#name = name;
@@ -144,9 +145,9 @@ export class LineSplitter {
     const { rest } = this.#lineRuns;
     const text =
       rest.length === 0 ? undefined : this.#checked(decodeCutLine(rest, this.#name, this.#line));
-    const lineCount = text === undefined ? this.#line - 1 : this.#line;
-    // A mapping receives the whole log as one line, and might check only its first event.
-    if (lineCount === 1 && this.#hasCrInFirstLine) {
+    // A mapping might check only the first event of such a line. A few may be progress bars.
+    const { withCr, withoutCr } = this.#lineCounts;
+    if (withCr > 0 && withCr >= withoutCr) {
       const message = `${this.#name}: lines end with a carriage return alone`;
       throw new UsageError('bad-trace', message, 'Convert the line endings to LF or CRLF.');
     }
@@ -155,7 +156,9 @@ export class LineSplitter {
 
   #checked(text: string): string {
     if (!hasHeapFor(parsingBytes(text))) this.#refuse('the heap has room for');
-    if (this.#line === 1) this.#hasCrInFirstLine = /\r[^\r]/.test(text);
+    const content = text.trim();
+    if (content.includes('\r')) this.#lineCounts.withCr += 1;
+    else if (content !== '') this.#lineCounts.withoutCr += 1;
     return text.endsWith('\r') ? text.slice(0, -1) : text;
   }
 

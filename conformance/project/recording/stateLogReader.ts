@@ -12,6 +12,7 @@
  * - A field that is not read, and a variable that only some lines give, each leave a gap.
  */
 import { isObject } from '../../base/collections/isObject.ts';
+import { spellingOf } from '../../base/text/closestName.ts';
 import { EventReader, type ReaderOptions } from './eventReader.ts';
 import type { Recording } from './recording.ts';
 
@@ -23,9 +24,6 @@ export interface StateLogOptions extends ReaderOptions {
 }
 
 const variablesShownMax = 12;
-
-/** What `lastClient` and `last_client` have in common. */
-const spellingOf = (name: string): string => name.replaceAll(/[_-]/g, '').toLowerCase();
 
 /** ITF numbers its states like this, which says nothing about the run. */
 const isIndex = (name: string, value: unknown): boolean =>

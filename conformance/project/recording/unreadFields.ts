@@ -1,14 +1,21 @@
 /**
  * Collects the names of the fields in a recording that the reader ignores. Programs log fields of
- * their own, such as a host, which only get a note. A field that resembles a field of the format or
- * a variable is probably misplaced or misspelt, and would silently weaken the check.
+ * their own, such as a host, which only get a note. These would silently weaken the check:
+ *
+ * - A misspelling of a field that is absent, such as `Begin`.
+ * - A field that resembles a variable or an argument that is absent, such as `new_balance`.
+ * - A field that holds such a variable or argument, at any depth.
  */
 import { isObject } from '../../base/collections/isObject.ts';
-import { resemblesAny } from '../../base/text/closestName.ts';
+import { isSpeltLike, resemblesAny, spellingOf } from '../../base/text/closestName.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
+
+/** The parameters of one of the spec's actions; undefined for any other name. */
+export type ParametersOf = (action: string) => readonly string[] | undefined;
 
 const namesMax = 50;
 const nameLengthMax = 60;
+const comparisonsMax = 1_000;
 
 const labelOf = (name: string, where: string): string =>
   `\`${JSON.stringify(name.slice(0, nameLengthMax)).slice(1, -1)}\`${where}`;
@@ -27,41 +34,84 @@ class Labels {
     else this.#hasMore ||= !this.#labels.has(label);
   }
 
+  delete(label: string): void {
+    this.#labels.delete(label);
+  }
+
   /** Empty if there are none. */
   get text(): string {
     return `${[...this.#labels].join(', ')}${this.#hasMore ? ' and others' : ''}`;
   }
 }
 
+/** The parameters that an event's `args` omit. It has one object for all actions, or one for each. */
+export function lackingParameters(
+  actions: readonly string[],
+  args: unknown,
+  parametersOf: ParametersOf | undefined,
+): string[] {
+  return actions.flatMap((action, i) => {
+    const given: unknown = Array.isArray(args) ? args[i] : args;
+    const isLacking = (name: string): boolean => !isObject(given) || !Object.hasOwn(given, name);
+    return parametersOf?.(action)?.filter(isLacking) ?? [];
+  });
+}
+
+function holdsAny(value: unknown, names: readonly string[]): boolean {
+  if (typeof value !== 'object') return false;
+  const spellings = names.map(spellingOf);
+  const pending: unknown[] = [value];
+  for (const each of pending) {
+    if (typeof each !== 'object' || each === null) continue;
+    for (const [key, inner] of Object.entries(each)) {
+      if (spellings.includes(spellingOf(key))) return true;
+      pending.push(inner);
+    }
+  }
+  return false;
+}
+
 export class UnreadFields {
   readonly #variables: readonly string[];
   readonly #significant = new Labels();
   readonly #extras = new Labels();
+  /** The comparisons of names that found nothing, since most events repeat them. */
+  readonly #unrelated = new Set<string>();
 
   constructor(variables: readonly string[] = []) {
     this.#variables = variables;
   }
 
-  /** `where` is printed after the name, for fields that are not at the top level of an event. */
-  add(json: object, known: readonly string[], where = ''): void {
+  /**
+   * `known` are the fields that are read, and `lacking` the parameters that have no argument.
+   * `where` is printed after the name, for fields that are not at the top level of an event.
+   */
+  add(json: object, known: readonly string[], where = '', lacking: readonly string[] = []): void {
+    const absent = known.filter((name) => !Object.hasOwn(json, name));
+    const ofSpec = [...this.#variables, ...lacking];
     for (const [name, value] of Object.entries(json)) {
       if (known.includes(name)) continue;
       const label = labelOf(name, where);
       if (this.#significant.has(label)) continue;
-      const isSignificant =
-        this.#holdsVariable(value) ||
-        (!this.#extras.has(label) && resemblesAny(name, [...known, ...this.#variables]));
-      (isSignificant ? this.#significant : this.#extras).add(label);
+      if (holdsAny(value, ofSpec) || this.#isRelated(name, absent, ofSpec))
+        this.addSignificant(name, where);
+      else this.#extras.add(label);
     }
   }
 
   /** Adds a field that matters to the verdict, whatever its name resembles. */
   addSignificant(name: string, where = ''): void {
-    this.#significant.add(labelOf(name, where));
+    const label = labelOf(name, where);
+    this.#significant.add(label);
+    this.#extras.delete(label);
   }
 
-  #holdsVariable(value: unknown): boolean {
-    return isObject(value) && this.#variables.some((name) => Object.hasOwn(value, name));
+  #isRelated(name: string, absent: readonly string[], ofSpec: readonly string[]): boolean {
+    const comparison = `${name} ${absent.join()} ${ofSpec.join()}`;
+    if (this.#unrelated.has(comparison)) return false;
+    if (isSpeltLike(name, absent) || resemblesAny(name, ofSpec)) return true;
+    if (this.#unrelated.size < comparisonsMax) this.#unrelated.add(comparison);
+    return false;
   }
 
   gaps(file: string): Gap[] {
@@ -69,7 +119,7 @@ export class UnreadFields {
     if (this.#significant.text !== '') {
       const text = `${file}: fields that were not read: ${this.#significant.text}`;
       const next =
-        'Record each value under the name that Bisim reads, or rename the field if it does not matter.';
+        'Record each value where Bisim reads it, such as an argument in "args", or rename the field if it does not matter.';
       gaps.push(gap('ignored-field', text, { next }));
     }
     if (this.#extras.text !== '') {

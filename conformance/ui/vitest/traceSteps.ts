@@ -12,7 +12,9 @@ import type { LoadedTraces } from '../../checks/validate/readTraces.ts';
 import {
   loadTargetModel,
   readTracesFor,
+  specNamesOf,
   validateLoaded,
+  type SpecNames,
   type ValidateOutcome,
   type ValidationTarget,
 } from '../../checks/validate/validateTraces.ts';
@@ -23,7 +25,7 @@ import { encodeValue } from '../../project/recording/encodeValue.ts';
 import { EventReader } from '../../project/recording/eventReader.ts';
 import { mergeRun } from '../../project/recording/mergeRecordings.ts';
 import { joinRemarks } from '../../project/recording/remarks.ts';
-import { UnreadFields } from '../../project/recording/unreadFields.ts';
+import { lackingParameters, UnreadFields } from '../../project/recording/unreadFields.ts';
 import { withoutStaleNames } from '../../tla/graph/traces/itf.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
@@ -46,8 +48,8 @@ export async function validateTrace(
   );
   const loaded =
     typeof input === 'string'
-      ? await readTracesFor(model, [findTraceFile(input, from)], {})
-      : readSteps(traceSteps(input, parameterNames), model);
+      ? await readTracesFor(target, model, [findTraceFile(input, from)], {})
+      : readSteps(traceSteps(input, parameterNames), specNamesOf(target, model));
   const outcome = await validateLoaded(target, model, loaded, {});
   const [problem] = negativeControlProblems(outcome);
   if (problem !== undefined) throw new ConformanceError(problem.summary);
@@ -81,20 +83,23 @@ export function traceSteps(
 }
 
 /** The number of a step is that of its line. A first step without an action is the initial state. */
-function readSteps(steps: readonly ObservedStep[], model: LoadedModel): LoadedTraces {
+function readSteps(steps: readonly ObservedStep[], names: SpecNames): LoadedTraces {
   const name = 'steps';
   const startsWithState = steps[0]!.action === undefined;
   const state = startsWithState ? encodeValue(steps[0]!.state ?? {}, 'step 1') : undefined;
   const header = JSON.stringify({ bisim: 'trace', version: 1, process: name, state });
   const lines = [header, ...steps.map(lineOf).slice(startsWithState ? 1 : 0)];
-  const { variables } = model.spec.declarations;
-  const reader = new EventReader({ name, variables, modelValues: model.modelValues });
+  const reader = new EventReader({ name, ...names });
   reader.restartLineNumbers(startsWithState ? 1 : 0);
   reader.lines(lines);
   reader.end();
   const recording = reader.recording();
-  const unread = new UnreadFields(variables);
-  for (const step of steps) unread.add(step, ['action', 'args', 'state']);
+  const unread = new UnreadFields(names.variables);
+  for (const step of steps) {
+    const actions = step.action === undefined ? [] : [step.action];
+    const lacking = lackingParameters(actions, step.args, names.parametersOf);
+    unread.add(step, ['action', 'args', 'state'], '', lacking);
+  }
   const trace = mergeRun([{ ...recording, ...joinRemarks([recording, ...unread.gaps(name)]) }]);
   return { traces: [trace], readings: [], key: cacheKey(lines) };
 }

@@ -195,15 +195,12 @@ Next == Step \\/ Tick \\/ \\E k \\in 1..61 : Open(k)
     },
   );
 
-  it.each([2, 5])(
-    'names the constant of the cfg as its bounds if its header has %d',
-    async (Spare) => {
-      const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
-      const outcome = await validate([file]);
-      expect(outcome.claims[0]!.bounds).toBe('Spare = 2');
-      expect(openGaps(outcome)).toEqual([]);
-    },
-  );
+  it.each([2, 5])('names the constant of its header as its bounds if that is %d', async (Spare) => {
+    const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
+    const outcome = await validate([file]);
+    expect(outcome.claims[0]!.bounds).toBe(`Spare = ${Spare}`);
+    expect(openGaps(outcome)).toEqual([]);
+  });
 
   it.each([
     ['ann', []],
@@ -227,11 +224,54 @@ Next == Step \\/ Tick \\/ \\E k \\in 1..61 : Open(k)
   it.each([
     [['ann', 'eve'], ['beyond-graph']],
     [['ann'], []],
-    [['bob', 'eve'], []],
+    [['bob', 'eve'], ['beyond-graph']],
   ])('with the set %j in its header has the gaps %j', async (Spare, expected) => {
     writeFileSync(recordings.path('Named.cfg'), cfgText.replace('2', '{"ann"}'));
     const file = recordings.write('run', [{ ...header, constants: { Spare } }, take, release]);
     expect(openGaps(await validate([file], { cfg: 'Named.cfg' }))).toEqual(expected);
+  });
+
+  const stay = (c: string, begin: number, end: number): Line[] => [
+    { action: 'Take', args: { c }, changed: { holder: c }, process: c, begin, end: begin },
+    { ...release, process: c, begin: end, end },
+  ];
+
+  it('is checked with a file whose header has the same name, but whose events have another', async () => {
+    const files = [stay('ann', 10, 30), stay('bob', 20, 40)].map((lines, i) =>
+      recordings.write(`worker${i}`, [{ ...header, run: undefined, process: 'worker' }, ...lines]),
+    );
+    expect(openGaps(await validate(files))).toEqual(['separate-files']);
+    expect((await validate(files, { merge: true })).verdict).toBe('violation');
+  });
+
+  it('is checked with another log although the mapping gives both one name', async () => {
+    const map = recordings.path('oneName.mjs');
+    writeFileSync(
+      map,
+      `export const header = { process: 'node' };
+      export default (text) => ({ ...JSON.parse(text), process: 'node' });`,
+    );
+    const files = [stay('ann', 10, 30), stay('bob', 20, 40)].map((lines, i) =>
+      recordings.write(`node${i}`, lines),
+    );
+    expect(openGaps(await validate(files, { map }))).toEqual(['separate-files']);
+    expect((await validate(files, { map, merge: true })).verdict).toBe('violation');
+  });
+
+  it('has a gap if a file beside it has the same header, but events of another process', async () => {
+    const [given] = [stay('ann', 10, 20), stay('bob', 30, 40)].map((lines, i) =>
+      recordings.write(`friday${i}`, [{ ...header, run: 'friday' }, ...lines]),
+    );
+    expect(openGaps(await validate([given!]))).toEqual(['separate-files']);
+  });
+
+  it('neither passes nor is cached if the search for one run gives up', async () => {
+    const lines = Array.from({ length: 50 }, () => [take, release]).flat();
+    const files = ['left', 'right'].map((process) =>
+      recordings.write(process, [{ ...header, run: undefined, process }, ...lines]),
+    );
+    expect(openGaps(await validate(files, { stepsMax: 100 }))).toEqual(['separate-files']);
+    expect((await validate(files)).verdict).toBe('ok');
   });
 
   it('has a gap once another file of the run lies beside it', async () => {

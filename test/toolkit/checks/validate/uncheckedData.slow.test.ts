@@ -71,6 +71,23 @@ describe('a recording', () => {
     expect(notes).toEqual(['run: `State` is ignored; did you mean `changed`?']);
   });
 
+  it.skipIf(!hasJava).each<[Line, string]>([
+    [{ c: 'eve' }, 'unknown'],
+    [{ C: 'eve', args: {} }, 'unknown'],
+    [{ data: { c: 'eve' } }, 'unknown'],
+    [{ data: { calls: [{ c: 'eve' }] } }, 'unknown'],
+    [{ ...takeEvent, data: { after: { holder: 'eve' } } }, 'unknown'],
+    [{ ...takeEvent, new_holder: 'eve' }, 'unknown'],
+    [{ ...takeEvent, chnged: { owner: 'eve' } }, 'unknown'],
+    [{ ...takeEvent, c: 'ann', data: { c: 'ann' } }, 'ok'],
+    [{ ...takeEvent, env: 'test', process_id: 7, action_id: 1, end_user: 'x' }, 'ok'],
+    [{ ...takeEvent, lock: 'door', progress: 1, actions: 2 }, 'ok'],
+  ])('with the fields %j is %s', async (fields, verdict) => {
+    const complete = { ...fields, ...takeEvent };
+    const file = writeRecording(complete, { action: 'Reset' }, { action: 'Take', ...fields });
+    expect((await validateFile(file)).verdict).toBe(verdict);
+  });
+
   it('keeps a complete last line that lacks a newline', async () => {
     const file = writeRecording(takeEvent, takeEvent);
     truncateSync(file, statSync(file).size - 1);

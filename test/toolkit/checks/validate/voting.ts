@@ -114,7 +114,7 @@ export async function validateIncrementally(
   options: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
   const validator = await createIncrementalValidator(target, options);
-  const { modelValues } = validator;
+  const { modelValues } = validator.specNames;
   const [trace] = (await readTraces([path], { ...options, modelValues })).traces;
   await validator.start(trace!);
   for (const event of trace!.events) validator.push(event);

@@ -35,6 +35,8 @@ const traceOf = async (log: string, mapping?: string): Promise<MergedTrace> =>
 const stepTexts = ({ events }: MergedTrace): string[] =>
   events.map(({ line, actions }) => `${line} ${actions.join()}`);
 const identityMapping = 'export default (text) => JSON.parse(text)';
+const firstLetterMapping =
+  'export default (text) => (/^[A-Z]/.test(text) ? { action: text[0] } : null)';
 
 describe('a mapping', () => {
   it('can skip a line, yield several events for a line, and delay an event until the end', async () => {
@@ -179,10 +181,17 @@ describe('a mapping', () => {
     await expect(traceOf(`${log}\n`, identityMapping)).rejects.toThrow('log:2: the mapping threw');
   });
 
-  it('is not given lines that are separated only by carriage returns, which are rejected', async () => {
-    await expect(traceOf(`${'x'.repeat(300)}\ry\r`, identityMapping)).rejects.toThrow(
-      'carriage return',
-    );
+  it.each(['A\rB\r', 'A\rB\r\n\n', '\nA\rB\r', 'A\nB\rC\r', 'A\rB\r\nC\rD\r\n'])(
+    'refuses the log %j, whose lines end with carriage returns',
+    async (log) => {
+      await expect(traceOf(log, firstLetterMapping)).rejects.toThrow('carriage return');
+    },
+  );
+
+  it('receives a progress bar as one line, with a note', async () => {
+    const trace = await traceOf('0%\r50%\r100%\nA\r\r\nB\n', firstLetterMapping);
+    expect(stepTexts(trace)).toEqual(['2 A', '3 B']);
+    expect(trace.notes[0]).toContain('log:1: a carriage return does not end a line');
   });
 });
 
@@ -198,6 +207,7 @@ it('lists the fields of a recording that were not read', async () => {
   const event = {
     action: 'A',
     chnged: {},
+    procss: 'q',
     Begin: 1,
     'a\nb': 1,
     changed: { x: { '#change': [{ path: [1], put: 2 }] } },
@@ -205,8 +215,8 @@ it('lists the fields of a recording that were not read', async () => {
   const lines = [{ bisim: 'trace', version: 1, process: 'p', State: {} }, event, event];
   const { notes } = await traceOf(lines.map((line) => JSON.stringify(line)).join('\n'));
   expect(notes).toEqual([
-    'log: fields that were not read: `State` (header), `chnged`, `Begin`, `path` (#change)',
-    'log: fields that seem unrelated to the spec were not read: `a\\nb`',
+    'log: fields that were not read: `State` (header), `procss`, `Begin`, `path` (#change)',
+    'log: fields that seem unrelated to the spec were not read: `chnged`, `a\\nb`',
   ]);
 });
 
