@@ -132,11 +132,6 @@ describe('a consistent history has a gap', () => {
       { consistency: 'staleness=1' },
     ],
     ['ignored-field:Result', 'a field is misspelled', [put, ['get', null, 1, { Result: 2 }]]],
-    [
-      'ignored-field:old_value',
-      'a field has an outcome',
-      [put, ['get', null, 1, { old_value: 2 }]],
-    ],
     ['unchecked-operation:put', 'other keys are read', [put, ['get', null, null, { key: 'j' }]]],
     ['unchecked-operation:put', 'reads precede all writes', [['get'], put]],
     ['unchecked-operation:put', 'no write completes', [['put', 1, null, timedOut], get]],
@@ -171,15 +166,6 @@ describe('a consistent history has a gap', () => {
     const strict = await checkFile(calls(...history), { ...options, gaps: { strict: true } });
     expect(strict.verdict).toBe('unknown');
   });
-
-  it.each(['process_id', 'op_index', 'key_size', 'progress'])(
-    'that is a note for %s',
-    async (name) => {
-      const result = await checkFile(calls(put, ['get', null, 1, { [name]: 2 }]));
-      expect(result.verdict).toBe('ok');
-      expect(gapsOf(result)).toEqual([`suspect-input:${name}`]);
-    },
-  );
 
   it.each([
     [

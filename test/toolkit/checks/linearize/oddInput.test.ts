@@ -49,6 +49,20 @@ it.each([
   ]);
 });
 
+it.each([
+  ['old_value', 'ignored-field'],
+  ['procss', 'ignored-field'],
+  ['process_id', 'suspect-input'],
+  ['op_index', 'suspect-input'],
+  ['key_size', 'suspect-input'],
+  ['progress', 'suspect-input'],
+])('reports the unread field %s as %s', async (name, id) => {
+  const path = join(folder, 'unread');
+  writeFileSync(path, `${JSON.stringify({ ...put, [name]: 2 })}\n`);
+  const { gaps } = await linearizeFile(path, { name: 'h' });
+  expect(gaps.find((each) => each.name === name)?.id).toBe(id);
+});
+
 const controlText = 'a\n::b\u001b\u009b\u2028';
 const escaped = String.raw`a\n::b\u001b\u009b\u2028`;
 
