@@ -28,7 +28,7 @@ import { isHashUnchanged } from '../../base/cache/contentHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { formatCfg } from '../../tla/spec/cfg.ts';
 import type { GoalSpec } from '../../tla/transitions/goals.ts';
-import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
+import { findInputGaps } from './inputGaps.ts';
 import { jarFor, type Jar } from '../../tla/tlc/jar.ts';
 import type { TlcKind } from '../../tla/tlc/result.ts';
 import type {
@@ -43,11 +43,10 @@ import { checkKey, readModelInput, type ModelFiles, type ModelInput } from './mo
 import { rejectUnfitSpecKind, withSpecKind } from './traceSpec/specKind.ts';
 import { moduleMapsOf, withWrittenLocations } from '../../tla/tlc/writtenLocations.ts';
 import type { SearchResult } from './searchResult.ts';
-import type { GapId } from '../../base/verdict/gapKinds.ts';
+import { withoutDoubts, withSecondReadings } from './secondReadings.ts';
 import { gapsAmong, type Caveat } from './caveats.ts';
 import { collectCaveats } from './collectCaveats.ts';
 import { selectedChecker } from './chooseChecker.ts';
-import { ignoredSettingGaps } from '../../project/config/flagModel/ignoredSettingGaps.ts';
 
 const noGraph = (): undefined => undefined;
 
@@ -65,7 +64,7 @@ export async function checkModel(
   const hasGoals = goalSpec !== undefined && searchOutcome.search.verdict === 'ok';
   const goals = hasGoals ? await checkGoals(goalSpec, searchOutcome, options, resultCache) : {};
   const result = await toResult(searchOutcome, goals, context, (caveats) =>
-    settleDoubts(caveats, searchOutcome, context),
+    withSecondReadings(caveats, { outcome: searchOutcome, context, check: checkModel }),
   );
   return {
     ...result,
@@ -83,31 +82,6 @@ async function searchAndLint(context: CheckContext): Promise<SearchOutcome> {
     (async (outcome: SearchOutcome): Promise<void> =>
       onProvisional(await toResult(outcome, {}, { ...context, options }, withoutDoubts)));
   return withSpecKind(await decideAndLint(context, showProvisional), context);
-}
-
-/** The gaps that secondReadings.ts looks at. */
-const doubtIds: readonly (GapId | undefined)[] = [
-  'initial-states-only',
-  'different-translation',
-  'guessed-spec-kind',
-  'constrained-liveness',
-];
-
-/** A provisional report does not announce the gaps that may yet be settled. */
-const withoutDoubts = (caveats: Caveat[]): Caveat[] =>
-  caveats.filter(({ gap }) => !doubtIds.includes(gap?.id));
-
-async function settleDoubts(
-  caveats: Caveat[],
-  outcome: SearchOutcome,
-  context: CheckContext,
-): Promise<Caveat[]> {
-  const { explain, statesMax } = context.options;
-  // These callers use only the verdict of the search. A second check is one of them.
-  if (explain === false || statesMax !== undefined) return caveats;
-  if (!caveats.some(({ gap }) => doubtIds.includes(gap?.id))) return caveats;
-  const { withSecondReadings } = await import('./secondReadings.ts');
-  return withSecondReadings(caveats, { outcome, context, check: checkModel });
 }
 
 async function toResult(
@@ -190,17 +164,17 @@ async function createContext(
   };
   rejectUnfitChecker(options);
   rejectUnfitSpecKind(options);
-  const input = readModelInput(files);
+  const original = readModelInput(files);
   const jar = await jarFor(options);
   const { signal } = options;
   const source = { ...files, jar: { ...options.jar, jar: jar.path }, ...(signal && { signal }) };
-  const sourceGaps = await findSourceGaps(source);
-  const settingGaps = ignoredSettingGaps(options.originalFiles?.cfg ?? cfg);
-  const original = { ...input, gaps: [...input.gaps, ...sourceGaps, ...settingGaps] };
+  const writtenCfg = options.originalFiles?.cfg ?? cfg;
+  const inputGaps = await findInputGaps({ ...source, cfg: writtenCfg }, original.cfg);
   return {
     options: { ...options, files },
     model: applyOptions(original, options, jar),
     original,
+    inputGaps,
     jar,
     checker: selectedChecker(options),
   };

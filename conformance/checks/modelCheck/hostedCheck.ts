@@ -316,7 +316,7 @@ function dataOf({
 }: HostedModel): NonNullable<SearchOutcome['data']> {
   // A spec may parse a log out of plain text.
   const readsText = syntax.cfgUses(source.cfgText, /^Deserialize$/);
-  if (readsText || logs.sources.length > 0) return 'entries';
+  if (readsText || logs.sources.length > 0 || logs.hasKeyedEntries) return 'entries';
   return logs.isEmpty && !logs.hasInnerArray ? 'settings' : 'lists';
 }
 

@@ -44,6 +44,7 @@ import { checkModel, isCached } from './checkModel.ts';
 import type { FullCheckOptions, ModelResult, SharedGap } from './checkTypes.ts';
 import { endingOf, passedClaims } from './modelFindings.ts';
 import { readModelInput } from './modelInput.ts';
+import { unknownNameGaps } from './unknownNames.ts';
 import {
   currentFacts,
   readRecording,
@@ -503,10 +504,11 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
   }
   const { warnings = [], ...facts } = current;
   const input = readModelInput(files);
-  const inputGaps = input.gaps.map(warning);
+  // The other gaps of the input may need Java.
+  const inputGaps = unknownNameGaps(input.cfg, files);
   // A recording stores its warnings as text, among them those that restate the gaps of the input.
-  const stored = warnings.filter((text) => !input.gaps.some((it) => it.text === text));
-  const caveats = [...inputGaps, ...stored.map(warning), ...cfgWarnings(input)];
+  const stored = warnings.filter((text) => !inputGaps.some((it) => it.text === text));
+  const caveats = [...inputGaps.map(warning), ...stored.map(warning), ...cfgWarnings(input)];
   const problems = warningsAmong(caveats);
   const recorded = gap('recorded-graph', 'there is no Java, so the model was not checked again');
   const findings = {

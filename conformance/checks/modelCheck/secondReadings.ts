@@ -4,23 +4,20 @@
  *   PROPERTY Safe, a state predicate      may mean []Safe
  *   a translation that was edited         may hide a bug of its PlusCal algorithm
  *   a spec that reads a file              may be a trace spec
- *   liveness that only TLC has checked    may hold because a constraint leaves no fair behaviour
+ *   liveness that only TLC has checked    may hold because no behaviour is fair
  *
  * Invariant: a gap is dropped only if the other reading passes, and has no doubt of its own.
  */
 import { basename } from 'node:path';
-import { gap, type Gap } from '../../base/verdict/findings.ts';
-import { gapClassOf } from '../../base/verdict/gapKinds.ts';
-import { vacuousLivenessGap } from '../../tla/engine/entry/searches.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
+import { gapClassOf, type GapId } from '../../base/verdict/gapKinds.ts';
 import { readModule } from '../../tla/modules/readModule.ts';
 import { withDefinitions } from '../../tla/modules/withDefinitions.ts';
 import { formatCfg } from '../../tla/spec/cfg.ts';
-import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { freshTranslations } from '../../tla/tlc/currentTranslation.ts';
 import type { GeneratedModule } from '../../tla/tlc/stage.ts';
 import { gapsAmong, note, warning, type Caveat } from './caveats.ts';
 import type { CheckContext, ModelCheckOptions, ModelResult, SearchOutcome } from './checkTypes.ts';
-import { modelSource } from './engineSearch.ts';
 import type { ModelFiles } from './modelInput.ts';
 
 type Check = (files: ModelFiles, options: ModelCheckOptions) => Promise<ModelResult>;
@@ -40,23 +37,31 @@ interface Change extends Pick<ModelCheckOptions, 'specKind' | 'deadlock'> {
 
 const propertyName = 'BisimSecondReading';
 
+type Settle = (caveat: Caveat, first: FirstReading) => Promise<Caveat[]>;
+
+const settlers: Partial<Record<GapId, Settle>> = {
+  'initial-states-only': settleProperty,
+  'different-translation': settleTranslation,
+  'guessed-spec-kind': settleSpecKind,
+};
+
+const settlerOf = ({ gap }: Caveat): Settle | undefined => gap && settlers[gap.id];
+
+/** A provisional report does not announce the gaps that may yet be settled. */
+export const withoutDoubts = (caveats: Caveat[]): Caveat[] =>
+  caveats.filter((each) => settlerOf(each) === undefined);
+
 export async function withSecondReadings(
-  caveats: readonly Caveat[],
+  caveats: Caveat[],
   pass: Omit<FirstReading, 'gaps'>,
 ): Promise<Caveat[]> {
+  const { explain, statesMax } = pass.context.options;
+  // These callers use only the verdict of the search. A second check is one of them.
+  if (explain === false || statesMax !== undefined) return caveats;
   const first = { ...pass, gaps: gapsAmong(caveats) };
   const settled: Caveat[] = [];
-  for (const each of caveats) settled.push(...(await settle(each, first)));
-  return settled;
-}
-
-async function settle(caveat: Caveat, first: FirstReading): Promise<Caveat[]> {
-  const id = caveat.gap?.id;
-  if (id === 'initial-states-only') return settleProperty(caveat, first);
-  if (id === 'different-translation') return settleTranslation(caveat, first);
-  if (id === 'guessed-spec-kind') return settleSpecKind(caveat, first);
-  if (id === 'constrained-liveness') return [caveat, ...(await vacuityGaps(first)).map(warning)];
-  return [caveat];
+  for (const each of caveats) settled.push(...((await settlerOf(each)?.(each, first)) ?? [each]));
+  return [...settled, ...(await vacuityGaps(first)).map(warning)];
 }
 
 /** The second check only needs a verdict, and must not repeat the effects of the first. */
@@ -122,6 +127,7 @@ async function settleProperty(caveat: Caveat, first: FirstReading): Promise<Cave
 }
 
 async function settleTranslation(caveat: Caveat, first: FirstReading): Promise<Caveat[]> {
+  const { modelSource } = await import('./engineSearch.ts');
   const modules = await freshTranslations(modelSource(first.context));
   if (modules.every(({ name }) => name !== caveat.gap!.name)) return [caveat];
   const second = await checkAgain({ modules }, first);
@@ -146,18 +152,13 @@ async function settleSpecKind(caveat: Caveat, first: FirstReading): Promise<Cave
 const isUnfollowed = ({ search, specKind }: ModelResult): boolean =>
   specKind !== undefined && search.queue === 0;
 
-/** The engine reports this by itself. For TLC, any fair behaviour violates `<>FALSE`. */
+/** The engine reports this by itself. */
 async function vacuityGaps(first: FirstReading): Promise<Gap[]> {
-  const { outcome, context } = first;
-  const isByEngine = outcome.search.checker === 'engine' || outcome.secondOpinion?.liveness?.length;
-  const isFullSearch = typeof context.options.mode !== 'object' && !context.options.budget;
-  if (isByEngine || !isFullSearch || context.model.cfg.properties.length === 0) return [];
-  // TLC rejects a temporal formula without a variable.
-  const { visible } = await loadSyntax(modelSource(context));
-  const { name } = visible.find(({ kind }) => kind === 'variable') ?? {};
-  if (name === undefined) return [];
-  const { search } = await checkProperty(`<>(${name} # ${name})`, first);
-  if (search.verdict === 'violation' || search.kind === 'doubtful') return [];
-  if (search.verdict === 'ok') return [vacuousLivenessGap()];
-  return [gap('vacuous-liveness', 'the search for a fair behaviour has no verdict')];
+  const { search, secondOpinion } = first.outcome;
+  const { options, model } = first.context;
+  const isByEngine = search.checker === 'engine' || secondOpinion?.liveness?.length;
+  const isFullPass = search.verdict === 'ok' && typeof options.mode !== 'object' && !options.budget;
+  if (isByEngine || !isFullPass || model.cfg.properties.length === 0) return [];
+  const { findVacuousLiveness } = await import('./vacuousLiveness.ts');
+  return findVacuousLiveness(first.context, (formula) => checkProperty(formula, first));
 }

@@ -19,12 +19,8 @@ interface ModelPaths {
   readonly libraryPaths?: readonly string[] | undefined;
 }
 
-/** `closure` lists the files of the spec and of the modules that it imports. */
-export function unknownNameGaps(
-  cfg: Cfg,
-  files: ModelPaths,
-  closure: readonly string[] = specClosure(files.module, files.libraryPaths ?? []).files,
-): Gap[] {
+export function unknownNameGaps(cfg: Cfg, files: ModelPaths): Gap[] {
+  const closure = specClosure(files.module, files.libraryPaths ?? []).files;
   const texts = closure
     .filter((path) => statSync(path).size <= specBytesMax)
     .map((path) => withoutComments(readModule(path)));

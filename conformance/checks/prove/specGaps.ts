@@ -4,15 +4,15 @@ import { gapsOfLints, replacedDefinitions } from '../modelCheck/lint/formulaLint
 import { staticLints, type StaticLint } from '../modelCheck/lint/staticLints.ts';
 import type { Lint } from '../modelCheck/checkTypes.ts';
 import type { ProofReport } from '../../results/schemas/proveReport.ts';
-import { requirementsOf } from '../../tla/spec/requirements.ts';
+import { safetyPartsOf } from '../../tla/spec/requirements.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { ProofRequest } from './request.ts';
 import { constantsOfProof, restrictions } from './restrictions.ts';
 
 /** Whether no finite behaviour can violate any part of the property. */
 function isLiveness({ syntax, cfg }: Pick<ProofRequest, 'syntax' | 'cfg'>, name: string): boolean {
-  const parts = requirementsOf(syntax, { ...cfg, invariants: [], properties: [name] });
-  return ![...parts.required, ...parts.unsupported].some((each) => each.name === name);
+  const { required, unsupported } = safetyPartsOf(syntax, cfg, name);
+  return required.length === 0 && unsupported.length === 0;
 }
 
 const temporalLevel = 3;

@@ -6,7 +6,6 @@ import { gapsOfLints } from '../modelCheck/lint/formulaLints.ts';
 import type { Lint } from '../modelCheck/checkTypes.ts';
 import { staticLints } from '../modelCheck/lint/staticLints.ts';
 import { boundsOf } from '../modelCheck/modelFindings.ts';
-import { ignoredSettingGaps } from '../../project/config/flagModel/ignoredSettingGaps.ts';
 import { citation, type Values } from '../../project/recording/recording.ts';
 import { gap, type Claim, type Findings, type Gap } from '../../base/verdict/findings.ts';
 import { cfgWithConstants } from './loadModel.ts';
@@ -64,7 +63,7 @@ function textFindings({ target, plan: { model } }: SpecFindingsInput): Part {
   const gaps = gapsOfLints(lints.filter((each) => !isHarmless(each)));
   return {
     claims: [],
-    gaps: [...model.sourceGaps, ...ignoredSettingGaps(target.files.cfg), ...gaps],
+    gaps: [...model.sourceGaps, ...gaps],
   };
 }
 

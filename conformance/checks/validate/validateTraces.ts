@@ -33,7 +33,6 @@ import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { judgeWithSecondAttempts } from './secondAttempts.ts';
 import type { TlcLimits } from './batch.ts';
 import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
-import { ignoredSettingGaps } from '../../project/config/flagModel/ignoredSettingGaps.ts';
 import { requireOwnConstants } from './constantsOfTraces.ts';
 import { decodeRun, type DecodedRun } from './decodeRun.ts';
 import { EngineValidator } from './engineValidator.ts';
@@ -366,7 +365,7 @@ export async function validateLoaded(
     model.key,
     JSON.stringify([rules, ignoredActionsOf(target.binding), options.skipProperties]),
     `${target.files.name} ${target.binding === undefined}`,
-    JSON.stringify([model.runConstants, ignoredSettingGaps(target.files.cfg)]),
+    JSON.stringify([model.runConstants, model.sourceGaps]),
     `${options.explain} ${options.keepRuns}`,
     loadedTraces.key,
   ]);

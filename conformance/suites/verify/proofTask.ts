@@ -9,7 +9,6 @@ import type { MutantRow } from '../../project/config/manifests.ts';
 import { asModule } from '../mutate/judge/spec.ts';
 import { judgeEach, patchedFile, proofVerdict } from '../mutate/seeded.ts';
 import { withDeadline } from '../../base/limits/deadline.ts';
-import { unknownNameGaps } from '../../checks/modelCheck/unknownNames.ts';
 import { listedRequest } from '../../checks/prove/listedRequest.ts';
 import type { ProofRequest } from '../../checks/prove/request.ts';
 import type { ProofTools } from '../../checks/prove/run.ts';
@@ -18,7 +17,7 @@ import { specGaps } from '../../checks/prove/specGaps.ts';
 import { hintsPath, proveWithStoredHints } from '../../checks/prove/storedHints.ts';
 import { proofFindings } from '../../checks/prove/proofFindings.ts';
 import { Cache } from '../../base/cache/cache.ts';
-import { findSourceGaps } from '../../tla/tlc/sourceGaps.ts';
+import { findInputGaps } from '../../checks/modelCheck/inputGaps.ts';
 import type { GeneratedModule } from '../../tla/tlc/stage.ts';
 import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { emptyResult, type ProofTask, type TaskResult } from './task.ts';
@@ -79,10 +78,7 @@ async function proveWithMutants(
 ): Promise<TaskResult> {
   const { proof, context, prover, tools } = taskContext;
   const request = await buildProofRequest(taskContext);
-  const sourceGaps = [
-    ...(await findSourceGaps(request.source)),
-    ...unknownNameGaps(request.cfg, { ...request.source, cfg: proof.cfg }),
-  ];
+  const sourceGaps = await findInputGaps({ ...request.source, cfg: proof.cfg }, request.cfg);
   const { report } = await proveWithStoredHints(
     { ...request, skipInstance: true },
     prover,

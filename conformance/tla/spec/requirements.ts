@@ -21,6 +21,8 @@ export interface Requirement {
   readonly expression: XmlElement;
   /** Generated definitions that `expression` refers to. The text of each is in its `parts`. */
   readonly definitions?: readonly Span[];
+  /** Set for a part of a temporal formula under a premise, or else under \A, LET or a call. */
+  readonly nesting?: 'conditional' | 'scoped';
 }
 
 /** A conjunct that may restrict finite runs, in a form that cannot be evaluated step by step. */
@@ -70,8 +72,10 @@ class RequirementCollector implements Requirements {
     }
     const inner = this.#scopedBody(expression);
     if (inner !== undefined) {
+      const isConditional = syntax.operator(expression)?.name === '=>';
       return this.#addWrapped(origin, inner, (each) => ({
         ...each,
+        ...(isConditional && { nesting: 'conditional' }),
         expression: replaceChild(expression, inner, each.expression),
       }));
     }
@@ -102,7 +106,8 @@ class RequirementCollector implements Requirements {
   #addWrapped(origin: Origin, inner: XmlElement, wrap: (each: Requirement) => Requirement): void {
     const firstNewIndex = this.required.length;
     this.add(origin, inner);
-    this.required.push(...this.required.splice(firstNewIndex).map(wrap));
+    for (const each of this.required.splice(firstNewIndex))
+      this.required.push(wrap({ nesting: 'scoped', ...each }));
   }
 
   /**
@@ -208,23 +213,31 @@ export function requirementsOf(syntax: SpecSyntax, cfg: Cfg): Requirements {
   const { specification = '' } = cfg;
   for (const conjunct of behaviourSpec(syntax, () => '', cfg).temporalConjuncts)
     collector.add({ name: specification, source: 'specification' }, conjunct);
-  const expressionFor = (name: string): XmlElement => {
-    const definition = syntax.named(name)!;
-    return (
-      originalBodyIfModuleOverride(syntax, definition, cfg) ??
-      callOf(resolveOverride(syntax, definition, cfg))
-    );
-  };
   for (const name of cfg.invariants)
     collector.required.push({
       name,
       source: 'invariant',
       kind: 'state',
-      expression: expressionFor(name),
+      expression: formulaOf(syntax, cfg, name),
     });
   for (const name of cfg.properties)
-    collector.add({ name, source: 'property' }, expressionFor(name));
+    collector.add({ name, source: 'property' }, formulaOf(syntax, cfg, name));
   return collector;
+}
+
+/** The parts of a property that a finite run may violate. It has none if its form shows liveness. */
+export function safetyPartsOf(syntax: SpecSyntax, cfg: Cfg, name: string): Requirements {
+  const collector = new RequirementCollector(syntax, cfg);
+  collector.add({ name, source: 'property' }, formulaOf(syntax, cfg, name));
+  return collector;
+}
+
+function formulaOf(syntax: SpecSyntax, cfg: Cfg, name: string): XmlElement {
+  const definition = syntax.named(name)!;
+  return (
+    originalBodyIfModuleOverride(syntax, definition, cfg) ??
+    callOf(resolveOverride(syntax, definition, cfg))
+  );
 }
 
 /**

@@ -27,8 +27,9 @@ import {
   evaluationErrorMessage,
   withinBudget,
 } from '../../../tla/engine/entry/values.ts';
-import { formatCfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
+import { formatCfg, withoutSearchSections, type Cfg } from '../../../tla/spec/cfg.ts';
 import { loadSyntax } from '../../../tla/spec/loadSpec.ts';
+import { safetyPartsOf } from '../../../tla/spec/requirements.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';
 import type { SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { isStopped, type TlcCoverage } from '../../../tla/tlc/result.ts';
@@ -152,7 +153,10 @@ async function sample(
     ...(goals && finding.verdict === 'ok' && { goals }),
     unchecked: model.temporal,
     exceptUpdates: reports.flatMap(({ exceptUpdates }) => exceptUpdates),
-    gaps: [...model.temporal.map(livenessGap), ...idle.map(({ name }) => idleGap(name))],
+    gaps: [
+      ...model.temporal.map((name) => temporalGap(name, syntax, context.model.cfg)),
+      ...idle.map(({ name }) => idleGap(name)),
+    ],
     notes: [
       reports.some((each) => each.stalledMs) && 'a slow step was abandoned when the search stopped',
       restarts > 0 &&
@@ -161,12 +165,21 @@ async function sample(
   };
 }
 
-const livenessGap = (name: string): Gap =>
-  gap(
-    'unchecked-liveness',
-    `the search within a budget does not check the temporal part of ${name}`,
-    { name },
+/** Of a temporal formula, the search evaluates only each unconditional `[]P` and `[][A]_v`. */
+function temporalGap(name: string, syntax: SpecSyntax, cfg: Cfg): Gap {
+  const text = `the search within a budget does not check the temporal part of ${name}`;
+  const { required, unsupported } = safetyPartsOf(syntax, cfg, name);
+  const skipped = required.filter(
+    ({ kind, nesting }) =>
+      nesting === 'conditional' || (nesting === 'scoped' && kind === 'initial'),
   );
+  if (unsupported.length === 0 && skipped.length === 0)
+    return gap('unchecked-liveness', text, { name });
+  return gap('unchecked-property', `${text}, which a finite behaviour may violate`, {
+    name,
+    next: 'Check it with a full search, and give the search within a budget a cfg without it.',
+  });
+}
 
 /** A step that changes none of its variables satisfies a property without an evaluation. */
 const idleGap = (name: string): Gap =>

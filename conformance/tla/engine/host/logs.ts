@@ -62,14 +62,22 @@ function arraysIn(record: Value, path: readonly string[] = []): [path: string, a
 }
 
 /** Whether the entries are parts of one record, as in `{"nodes": 3}` and `{"retries": 2}`. */
-function isSettings({ values }: Fcn): boolean {
+function isSettings(entries: readonly Value[]): boolean {
   const names = new Set<Value>();
-  for (const entry of values) {
-    if (!(entry instanceof Logged) || !isRecord(entry.domain)) return false;
+  for (const entry of entries) {
+    if (!(entry instanceof Fcn) || !isRecord(entry.domain)) return false;
     if (entry.domain.keys.some((name) => names.has(name))) return false;
     for (const name of entry.domain.keys) names.add(name);
   }
   return true;
+}
+
+/** Whether an object, or one within it, has several similar records or several numbered values. */
+function hasKeyedEntries(object: Value): boolean {
+  if (!(object instanceof Fcn) || !isRecord(object.domain)) return false;
+  const numbers = object.domain.keys.filter((key) => /^\d+$/.test((key as Atom).text));
+  const records = object.values.filter((each) => each instanceof Fcn && isRecord(each.domain));
+  return numbers.length > 1 || !isSettings(records) || records.some(hasKeyedEntries);
 }
 
 /** A file of entries, or an array inside a file. */
@@ -82,6 +90,8 @@ export class Logs {
   readonly sources: LogSource[] = [];
   /** Whether an object that is the content of a file has an array. */
   hasInnerArray = false;
+  /** Whether such an object may be a log with a key for each entry, which cannot be followed. */
+  hasKeyedEntries = false;
   /** The first number that is not a 32-bit integer, and the first such number that the spec used. */
   firstTruncated: TruncatedNumber | undefined;
   firstTruncatedUse: TruncatedNumber | undefined;
@@ -111,7 +121,7 @@ export class Logs {
     this.#withoutUse(() => markParts(sequence, new LogField(''), entryAt));
     if (sequence.values.length === 0) this.emptyFiles.push(file);
     else this.#files.set(sequence, entryAt);
-    if (sequence.values.length > 1 && !this.#withoutUse(() => isSettings(sequence)))
+    if (sequence.values.length > 1 && !this.#withoutUse(() => isSettings(sequence.values)))
       this.sources.push({ file });
     return sequence;
   }
@@ -119,6 +129,7 @@ export class Logs {
   /** Adds the arrays of an object that is the whole content of a file. `textOf` formats an element. */
   addObject(file: string, object: Value, textOf: (element: Value) => string): void {
     this.#withoutUse(() => {
+      this.hasKeyedEntries ||= hasKeyedEntries(object);
       for (const [array, sequence] of arraysIn(object)) {
         const { values } = sequence;
         this.hasInnerArray = true;

@@ -28,9 +28,7 @@ import { SpecTexts } from '../../../tla/spec/mistakes/specTexts.ts';
 import { Cache } from '../../../base/cache/cache.ts';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { unknownNameGaps } from '../../../checks/modelCheck/unknownNames.ts';
-import { findSourceGaps } from '../../../tla/tlc/sourceGaps.ts';
-import { ignoredSettingGaps } from '../../../project/config/flagModel/ignoredSettingGaps.ts';
+import { findInputGaps } from '../../../checks/modelCheck/inputGaps.ts';
 import type { CommandContext } from '../command.ts';
 import type { ProveFlags } from '../prove.ts';
 import { writtenCfg } from '../../../project/config/flagModel/store.ts';
@@ -105,10 +103,7 @@ export async function runProve(
         cfg,
         flags.assume,
       );
-      const sourceGaps = [
-        ...(await findSourceGaps(input.source)),
-        ...unknownNameGaps(input.cfg, { module, cfg, libraryPaths }),
-      ];
+      const sourceGaps = await findInputGaps({ ...input.source, cfg }, input.cfg);
       const invariants = [...new Set(flags.invariant)];
       const properties = [...new Set(flags.property ?? defaultProperties(input, invariants))];
       const { lemma: lemmas, rlimit } = flags;
@@ -139,7 +134,7 @@ export async function runProve(
         origin: originOf({ module, cfg, libraryPaths }),
         policy,
         sourceAt: (place) => new SpecTexts(input.source).module(place.file)?.error(place, ''),
-        sourceGaps: [...sourceGaps, ...ignoredSettingGaps(cfg), ...specGaps(request, proof.report)],
+        sourceGaps: [...sourceGaps, ...specGaps(request, proof.report)],
         hasPropertyFlag: flags.property !== undefined,
       });
     } finally {

@@ -17,4 +17,9 @@ Starts == <>(laps > 0)
 Rest == laps > 0 /\ UNCHANGED vars
 Sprint == Init /\ [][Run \/ Rest]_vars /\ WF_vars(laps = 0 /\ Run)
 Keeps == \A r \in Runner : [](holder = r => laps < 5)
+Unfair == Spec /\ WF_vars(Run)
+Stays == [](laps = 1 => [](laps = 1))
+IfMany == Runner # {} => [](laps < 5)
+Each == \A r \in Runner : laps = 1 /\ [](laps < 5)
+Refines == Moves /\ Keeps
 ====
