@@ -152,13 +152,14 @@ async function settleSpecKind(caveat: Caveat, first: FirstReading): Promise<Cave
 const isUnfollowed = ({ search, specKind }: ModelResult): boolean =>
   specKind !== undefined && search.queue === 0;
 
-/** The engine reports this by itself. */
+/** The engine reports this by itself. Neither --dfid nor a budget checks temporal properties. */
 async function vacuityGaps(first: FirstReading): Promise<Gap[]> {
   const { search, secondOpinion } = first.outcome;
   const { options, model } = first.context;
   const isByEngine = search.checker === 'engine' || secondOpinion?.liveness?.length;
-  const isFullPass = search.verdict === 'ok' && typeof options.mode !== 'object' && !options.budget;
-  if (isByEngine || !isFullPass || model.cfg.properties.length === 0) return [];
+  const isDepthFirst = typeof options.mode === 'object' && 'dfid' in options.mode;
+  const mayCheckLiveness = model.cfg.properties.length > 0 && !isDepthFirst && !options.budget;
+  if (search.verdict !== 'ok' || isByEngine || !mayCheckLiveness) return [];
   const { findVacuousLiveness } = await import('./vacuousLiveness.ts');
   return findVacuousLiveness(first.context, (formula) => checkProperty(formula, first));
 }
