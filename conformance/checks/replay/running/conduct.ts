@@ -5,7 +5,7 @@
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { callerOf } from '../../../base/runtime/callerOf.ts';
 import { isProjectFile } from '../../../base/userCode/codeClosure.ts';
-import { filesLoadedFor } from '../../../base/userCode/loadModule.ts';
+import { filesLoadedFor, withLoadOf } from '../../../base/userCode/loadModule.ts';
 import { isRunning } from '../../../project/binding/loadBinding.ts';
 import type { CodeBinding } from '../driver.ts';
 
@@ -72,5 +72,5 @@ export async function watchRealTimers<T>(
   };
   globalThis.setTimeout = new Proxy<typeof original>(original, { apply });
   const watched = Object.assign(Object.create(binding) as typeof binding, binding, hooks);
-  return run(watched).finally(() => (globalThis.setTimeout = original));
+  return run(withLoadOf(binding, watched)).finally(() => (globalThis.setTimeout = original));
 }

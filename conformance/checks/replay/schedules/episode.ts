@@ -24,7 +24,7 @@ export class Episode<S> {
   constructor(
     private readonly driver: RunningDriver<S>,
     private readonly policy: SchedulePolicy<S>,
-    readonly starts: readonly Position[],
+    public starts: readonly Position[],
     private readonly followsFault: boolean,
   ) {}
 
@@ -51,6 +51,12 @@ export class Episode<S> {
         this.policy.isInterrupted(call, this.calls) ||
         (call.fault !== undefined && (!call.isTaken || this.policy.isExpected(call))),
     );
+  }
+
+  /** Time has passed outside the model's waits, so the calls may start wherever those lead. */
+  allowForTime(): void {
+    const nodes = this.policy.nodesAfterWaiting(this.starts.map(({ node }) => node));
+    this.starts = nodes.map((node) => ({ node }));
   }
 
   /** The orders that explain the results so far. */

@@ -2,71 +2,66 @@
  * Finds the actions that replace the instance of the code, as `s.service = new Service(s.store)`
  * does. An open call would go on in the old instance, which no real restart allows.
  *
- * Such an action is left out of all races, so the test is narrow. The binding itself, and not the
- * code, must overwrite or remove an object that `start` returned in a field, or in a collection
+ * Such an action is left out of all races, so the test is narrow. The file that defines the
+ * binding must overwrite or remove an object that `start` returned in a field, or in a collection
  * in a field. That object must have an async method, in which a call could be open.
  */
 import { types } from 'node:util';
-import { captureSite, isBelowBinding, placesOf } from '../../../base/runtime/callSites.ts';
+import { captureSite, placesOf } from '../../../base/runtime/callSites.ts';
+import { thread } from '../../../base/runtime/storeHost.ts';
+import { filesLoadedFor } from '../../../base/userCode/loadModule.ts';
 
-/** The action that is running. `isBeginning`: Bisim has called it, and it has not yet awaited. */
-type RunningAction = () => { readonly name: string; readonly isBeginning: boolean } | undefined;
 type Accessor = (...args: never[]) => unknown;
 
 export class Replacements {
-  /** The files whose functions Bisim has called as actions. */
-  readonly #bindingFiles = new Set<string>();
-  readonly #actionsByFile = new Map<string, Set<string>>();
+  readonly #actions = new Set<string>();
 
   has(action: string): boolean {
-    return [...this.#bindingFiles].some((file) => this.#actionsByFile.get(file)?.has(action));
+    return this.#actions.has(action);
   }
 
-  /** Intercepts the uses of the instances in what `start` has returned. */
-  watch(subject: unknown, running: RunningAction): void {
-    const onUse = (accessor: Accessor, isReplacement: boolean): void => {
-      const action = running();
+  /** Intercepts the replacement of the instances in what `start` has returned. */
+  watch(binding: object, subject: unknown, runningAction: () => string | undefined): void {
+    const onReplacement = (accessor: Accessor): void => {
+      const action = runningAction();
       const [place] = placesOf(captureSite(accessor));
       if (action === undefined || place === undefined) return;
-      if (action.isBeginning && !isBelowBinding()) this.#bindingFiles.add(place.file);
-      if (!isReplacement) return;
-      const actions = this.#actionsByFile.get(place.file) ?? new Set();
-      this.#actionsByFile.set(place.file, actions.add(action.name));
+      if (isBindingFile(place.file, binding)) this.#actions.add(action);
     };
     if (!isCollection(subject)) return;
     const collections = [subject, ...dataFieldsOf(subject).values()].filter(isCollection);
     for (const collection of collections) {
-      if (collection instanceof Map) watchEntries(collection, onUse);
-      else watchFields(collection, onUse);
+      if (collection instanceof Map) watchEntries(collection, onReplacement);
+      else watchFields(collection, onReplacement);
     }
   }
 }
 
-type OnUse = (accessor: Accessor, isReplacement: boolean) => void;
+/** A binding may be a plain object, which only the module that exports it gives away. */
+const isBindingFile = (file: string, binding: object): boolean =>
+  thread.bindingFiles?.has(file) === true || file === filesLoadedFor(binding)[0];
 
-function watchFields(owner: object, onUse: OnUse): void {
+type OnReplacement = (accessor: Accessor) => void;
+
+function watchFields(owner: object, onReplacement: OnReplacement): void {
   for (const [key, initial] of dataFieldsOf(owner)) {
     if (!hasAsyncMethod(initial)) continue;
     let value = initial;
-    const get = (): unknown => {
-      onUse(get, false);
-      return value;
-    };
     const set = (next: unknown): void => {
-      onUse(set, next !== value);
+      if (next !== value) onReplacement(set);
       value = next;
     };
-    Object.defineProperty(owner, key, { get, set });
+    Object.defineProperty(owner, key, { get: () => value, set });
   }
 }
 
-function watchEntries(map: Map<unknown, unknown>, onUse: OnUse): void {
+function watchEntries(map: Map<unknown, unknown>, onReplacement: OnReplacement): void {
   const keys = new Set([...map].filter(([, value]) => hasAsyncMethod(value)).map(([key]) => key));
   if (keys.size === 0) return;
-  for (const name of ['get', 'set', 'delete'] as const) {
+  for (const name of ['set', 'delete'] as const) {
     const original: Accessor = map[name].bind(map);
     const method = (...args: unknown[]): unknown => {
-      if (keys.has(args[0])) onUse(method, name !== 'get');
+      if (keys.has(args[0])) onReplacement(method);
       return Reflect.apply(original, map, args);
     };
     Object.defineProperty(map, name, { value: method, configurable: true });

@@ -77,6 +77,22 @@ export function mismatchReport<S>(
   };
 }
 
+/** The first wrong result or, if there is none, the wrong parts of the state, in one line. */
+export function differenceText<S>(
+  context: Context<S>,
+  transcript: Transcript,
+  attempts: readonly Attempt[],
+): string {
+  if (attempts.length === 0) return 'no sequential run has these results and this state';
+  const report = mismatchReport(context, transcript, attempts);
+  if (report.hasWrongReply === true) return report.summary;
+  const parts = report.differences.flatMap((difference) => difference.parts);
+  const texts = parts.map(
+    ({ at, code = 'absent', model = 'absent' }) => `${at} is ${code}, not ${model}`,
+  );
+  return `${shorten(texts.join('; '), replyLengthMax)}, unlike in the closest sequential run`;
+}
+
 /** All nodes up to `last` must have a state. */
 export function pathReport<S>(
   { driver, lister }: Context<S>,

@@ -2,6 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import type { FieldDef } from 'pg';
 import type { StoreCall } from '../../../base/runtime/controller.ts';
+import type { Decision } from '../../../base/runtime/scheduler.ts';
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import type { RunEvent } from '../schedules/callRunner.ts';
 import type { RaceStep } from '../schedules/dependencies.ts';
@@ -43,7 +44,10 @@ export class Transcript implements Provenance {
   private readonly replies = new Map<ScheduledCall, Reply>();
   private readonly createdAt = performance.now();
 
-  constructor(readonly virtualStartMs: number) {}
+  constructor(
+    readonly virtualStartMs: number,
+    readonly decisions: readonly Decision[],
+  ) {}
 
   get calls(): ScheduledCall[] {
     return this.segments.flatMap(({ calls, retries }) => [...calls, ...retries]);
@@ -65,7 +69,7 @@ export class Transcript implements Provenance {
       for (const id of ownIds) this.ids.add(id);
       if (call.result === undefined || call.fault === 'crash') continue;
       const threw = 'error' in call.result;
-      const data = threw ? errorSnapshot(thrownBy(call)) : (call.open!.snapshot ?? null);
+      const data = replyDataOf(call);
       this.replies.set(call, {
         run: this,
         data,
@@ -81,6 +85,10 @@ export class Transcript implements Provenance {
     this.slackMs = performance.now() - this.createdAt + sleptMs + this.requestsMs;
   }
 }
+
+/** What a call that has ended has thrown or returned. */
+export const replyDataOf = (call: ScheduledCall): Data =>
+  call.hasThrown ? errorSnapshot(thrownBy(call)) : (call.open!.snapshot ?? null);
 
 /** `count()`, or `find(1)` of a handle, may be about any table. */
 export const requestOf = ({ method, args, target }: StoreCall): string =>

@@ -33,7 +33,7 @@ describe('the calls after a fault', () => {
     for (const Set of [guarded, locked]) expect(await outcomeOf(Set)).toBe('undeclared-fault');
   });
 
-  it('are excused if the binding lacks the lost result of another action', async () => {
+  it('block if another action is refused for ever, unless the binding allows that', async () => {
     const lock = modelOf(
       { on: false },
       { Set: (s) => !s.on && { on: true }, Clear: (s) => s.on === true && { on: false } },
@@ -42,7 +42,87 @@ describe('the calls after a fault', () => {
       Set: async (s) => (await set(s)) && (s.memory.hasToken = true),
       Clear: ({ db, memory }) => memory.hasToken === true && db.write({ on: false }, { on: true }),
     };
-    const { gaps } = await search(lock, actions, { steps: 100, overlap: { caller: [] } });
+    const gapsWith = async (overlap: object) => {
+      const { gaps } = await search(lock, actions, { steps: 100, overlap });
+      return gaps.filter(({ id }) => id.endsWith('-fault'));
+    };
+    expect(await gapsWith({ caller: [] })).toMatchObject([{ id: 'undeclared-fault' }]);
+    expect(await gapsWith({ caller: [], recovers: false })).toMatchObject([
+      { id: 'excused-after-fault', accepted: 'the binding has `overlap.recovers: false`' },
+    ]);
+  });
+
+  describe('that fail for a while', () => {
+    const counter = modelOf({ n: 0 }, { Add: (s) => ({ n: (Number(s.n) + 1) % 4 }) });
+    const add = async ({ db, table }: Subject, amount: number) => {
+      await db.read();
+      table.row.n = (Number(table.row.n) + amount) % 4;
+      return true;
+    };
+    type Call = (s: Subject) => Promise<boolean>;
+    /** For a minute after a fault, calls do `meanwhile`. From then on, they do `later`. */
+    const gapsOf = async (meanwhile: Call, later: Call, overlap = {}) => {
+      const Add = async (s: Subject) => {
+        if (s.memory.until !== undefined)
+          return Date.now() < Number(s.memory.until) ? meanwhile(s) : later(s);
+        return add(s, 1).catch((error: unknown) => {
+          s.memory.until = Date.now() + 60_000;
+          throw error;
+        });
+      };
+      const options = { steps: 100, overlap: { caller: [], ...overlap } };
+      const { gaps } = await search(counter, { Add }, options);
+      return gaps.map(({ id }) => id).filter((id) => id.endsWith('-fault'));
+    };
+    const refuse = async () => false;
+    const addAndThrow = (s: Subject) => add(s, 2).then(() => Promise.reject(new Error('broken')));
+
+    it('are excused if they have no effect, and then work as usual', async () => {
+      expect(await gapsOf(refuse, (s) => add(s, 1))).toEqual(['excused-after-fault']);
+    });
+
+    it.each([{}, { recovers: false }])('block if they change the state: %j', async (overlap) => {
+      expect(await gapsOf(addAndThrow, (s) => add(s, 1), overlap)).toEqual(['undeclared-fault']);
+    });
+
+    it('block if the later success has a wrong effect', async () => {
+      expect(await gapsOf(refuse, (s) => add(s, 2))).toEqual(['undeclared-fault']);
+    });
+
+    it('block if they return late with a wrong effect', async () => {
+      const poll = async (s: Subject) => {
+        while (Date.now() < Number(s.memory.until)) await s.db.read().then(() => sleep(50));
+        return add(s, 2);
+      };
+      expect(await gapsOf(poll, (s) => add(s, 1))).toContain('undeclared-fault');
+    });
+  });
+
+  it('may recover late although time has changed the state of the model', async () => {
+    const lease = modelOf(
+      { isOld: false, on: false },
+      { Set: (s) => ({ ...s, on: true }), Tick: (s) => ({ ...s, isOld: true }) },
+    );
+    const Set = async (s: Subject) => {
+      if (Date.now() < Number(s.memory.until ?? 0)) return false;
+      return s.db.write({ on: true }).catch((error: unknown) => {
+        s.memory.until = Date.now() + 60_000;
+        throw error;
+      });
+    };
+    const Tick = ({ runtime }: Subject) => runtime.advance(1_000);
+    const { gaps } = await search(
+      lease,
+      { Set, Tick },
+      {
+        steps: 100,
+        overlap: { caller: [], waits: ['Tick'] },
+        observe: ({ table, memory }) => {
+          const isOld = Date.now() > Number((memory.startedAt ??= Date.now()));
+          return { isOld, on: table.row.on! };
+        },
+      },
+    );
     expect(gaps.filter(({ id }) => id.endsWith('-fault'))).toMatchObject([
       { id: 'excused-after-fault' },
     ]);

@@ -199,6 +199,35 @@ describe('after a fault', () => {
     },
   );
 
+  describe.each(['refuses', 'waits'])('a retry that %s until a lock expires', (reaction) => {
+    const connect = (row: Row) => {
+      let until = 0;
+      const lock = async () => until <= Date.now() && (until = Date.now() + 60_000) > 0;
+      const bill = async () => void Reflect.set(row, 'bills', (Reflect.get(row, 'bills') ?? 0) + 1);
+      return { ...table(row), bill, lock, unlock: async () => void (until = 0) };
+    };
+    const outcomeOf = async (isAtomic: boolean) => {
+      const serve = (db: ReturnType<typeof connect>) => async () => {
+        while (!(await db.lock())) {
+          if (reaction === 'refuses') return 'busy';
+          await new Promise((resolve) => setTimeout(resolve, 50));
+        }
+        if (!isAtomic) await db.bill();
+        await db.add();
+        return db.unlock();
+      };
+      return (await check(connect, serve, { overlap: { faults: 1, refusals: ['busy'] } })).outcome;
+    };
+
+    it('does not hide half-done work', async () => {
+      expect(await outcomeOf(false)).toContain('undeclared-fault');
+    });
+
+    it('passes if the call is atomic', async () => {
+      expect((await outcomeOf(true))[0]).toBe('ok');
+    });
+  });
+
   it('a lock in memory must be free', async () => {
     const serve = (db: Table) => {
       let free = Promise.resolve();

@@ -49,6 +49,19 @@ const noFaults = { overlap: { faults: 0 } };
 const Add = ({ db }: Subject) => db.add('a', 1);
 const racyAdd = async ({ db }: Subject) => db.set('a', (await db.get('a'))! + 1);
 
+describe('an action that awaits only a pure function', () => {
+  const price = async (count: number) => count * 2;
+  const Quote = async () => (await price(3)) + (await price(1));
+
+  it('blocks until it is left out, as its gap advises', async () => {
+    const { report } = await check({ Add, Quote }, noFaults);
+    const { next } = report.gaps!.find(({ id }) => id === 'wrapped-code')!;
+    expect(next).toContain("set `overlap: { except: ['Quote'] }`");
+    const { verdict } = await check({ Add, Quote }, { overlap: { faults: 0, except: ['Quote'] } });
+    expect(verdict).toBe('ok');
+  });
+});
+
 describe('a race', () => {
   it(
     'is absent from atomic calls, which pass with a control and the gap of a missing spec',
@@ -145,11 +158,13 @@ describe('a crash', () => {
   const alone = { observe, args: { Send: { by: ['ann'] } }, overlap: { caller: 'by' } };
 
   it('blocks if only the retry completes the call', async () => {
-    const { verdict, gaps } = await check(
+    const { verdict, gaps, report } = await check(
       sendWith(() => 'key'),
       alone,
     );
     expect([verdict, gaps.includes('completed-by-retry')]).toEqual(['unknown', true]);
+    const { text } = report.gaps!.find(({ id }) => id === 'completed-by-retry')!;
+    expect(text).toMatch(/\nbefore the retry: \w+ is .*\nschedule: Send.*: (fail|crash)/);
   });
 
   it('fails if the retry uses a new key', async () => {
