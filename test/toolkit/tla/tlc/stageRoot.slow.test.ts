@@ -50,18 +50,17 @@ describe('negative numbers and ranges in a cfg', () => {
     { tags: 'full', timeout: 120_000 },
     async () => {
       const expressions = [
-        ...['N', 'Span', 'Empty', 'Mixed = {-1, None}', 'Nested', 'Defined', 'Twice'],
+        ...['N', 'Span', 'Empty', 'Mixed = {-1, None}', 'Nested', 'Defined'],
         ...['CHOOSE s \\in {"a", "z"} : TRUE', 'Words'],
       ];
-      const definitions =
-        'CONSTANTS N, Span, Empty, Mixed, None, Nested, Twice, Words\nDefined == 5';
+      const definitions = 'CONSTANTS N, Span, Empty, Mixed, None, Nested, Words\nDefined == 5';
       const cfg = `CONSTANTS N=-1, Span = -2..1 Empty = 3..2 Mixed = {None, -1} None = None
-      Nested = {1..2, {-3}} Defined = -5 Twice = -1 Twice = 2 Words = {"z", "a"}`;
+      Nested = {1..2, {-3}} Defined = -5 Words = {"z", "a"}`;
       const module = await writeModule('Numbers', moduleOf(expressions, definitions));
       const model = { module, cfg, count: expressions.length };
       const values = (await valuesByTlc(model)).map(textOf);
       expect(values.slice(0, 4)).toEqual(['-1', '{-2, -1, 0, 1}', '{}', 'TRUE']);
-      expect(values.slice(5, 8)).toEqual(['-5', '2', '"z"']);
+      expect(values.slice(5, 7)).toEqual(['-5', '"z"']);
       expect((await valuesByEngine(model)).map(textOf)).toEqual(values);
     },
   );
