@@ -239,9 +239,10 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
           export const send = async (text) => void (await Promise.all([own.query(text), own.query(text)]));`,
         action: "await runtime.interleave({ send }, { external: true }).send('TABLE notes')",
       };
+      // The connection is guarded. The only gap is that the binding does not observe this store.
       expect(await runApplication(server(), cwd, application)).toEqual({
         exitCode: 4,
-        all: expect.stringContaining('unguarded-connection'),
+        all: expect.stringMatching(/\[unobserved-store\].*; 1 open gap/s),
       });
     });
 
