@@ -7,7 +7,6 @@ type C = { c: string };
 export const lock = defineRunningBinding<Locks>({
   name: 'lock',
   spec: 'Lock.tla',
-  model: 'Lock.cfg',
   overlap: { caller: 'c' },
   start: ({ Clients }) => startLocks(Clients as Set<string>),
   observe: async ({ server, clients }) => {

@@ -2,4 +2,4 @@
 import { conformanceSuite } from '../../../../conformance/vitest.ts';
 import { lock } from './binding.ts';
 
-conformanceSuite({ ...lock, overlap: true }, { steps: 1_000 });
+conformanceSuite(lock, { steps: 1_000 });
