@@ -96,7 +96,7 @@ describe.skipIf(!hasJava)('searched models', () => {
     );
     expect([exitCode, behaviours]).toEqual([0, 0]);
     // No step changes the variables of NeverNarrows, so it is never evaluated.
-    const unchecked = gaps!.filter(({ id }) => id === 'unchecked-property');
+    const unchecked = gaps!.filter(({ id }) => id === 'ineffective-formula');
     expect(unchecked).toMatchObject([{ name: 'NeverNarrows' }]);
     expect(models).toMatchObject([
       {

@@ -119,6 +119,7 @@ describe.skipIf(!hasJava)('init --from', { timeout: 180_000 }, () => {
     expect(unfinished.status).not.toBe(0);
     expect(unfinished.output).toContain('start is not connected to the code yet');
     const filled = read('running/test/counterBinding.ts')
+      .replace('faults: 1', 'faults: 0')
       .replace("todo('start')", '{ runtime, count: 0 }')
       .replace("todo('Clear')", 'void (subject.count = 0)')
       .replace("todo('Add')", 'subject.count + args.new <= 3 && void (subject.count += args.new)')

@@ -145,8 +145,7 @@ describe.skipIf(!hasJava).each([
     const allHidden = {
       ...mailWith(),
       hidden: ['sent', 'msgs', 'last', 'coin'],
-      view: () => ({}),
-      observe: () => ({}),
+      ['view' in mailWith() ? 'view' : 'observe']: () => ({}),
     };
     expect((await walk(allHidden, { steps: 50 })).verdict).toBe('violation');
   });
