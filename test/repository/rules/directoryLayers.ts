@@ -19,8 +19,9 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['templates'],
   ],
   'conformance/base/': [
-    ['collections', 'text', 'runtime'],
+    ['collections', 'text'],
     ['errors', 'verdict'],
+    ['runtime'],
     ['io', 'limits'],
     ['cache'],
     ['installation'],
