@@ -2,11 +2,10 @@
 import { defineRunningBinding } from 'bisim';
 import { startLocks, type Locks } from './lockClient.ts';
 
-type C = { c: string };
-
 export const lock = defineRunningBinding<Locks>({
   name: 'lock',
   spec: 'Lock.tla',
+  model: 'Lock.cfg',
   overlap: { caller: 'c' },
   start: ({ Clients }) => startLocks(Clients as Set<string>),
   observe: async ({ server, clients }) => {
@@ -14,9 +13,9 @@ export const lock = defineRunningBinding<Locks>({
     return { line: server.line, phase: new Map([...clients].map(([c, { phase }]) => [c, phase])) };
   },
   actions: {
-    Acquire: ({ clients }, { c }: C) => clients.get(c)!.acquire(),
-    Release: ({ clients }, { c }: C) => clients.get(c)!.release(),
-    Leave: ({ clients }, { c }: C) => clients.get(c)!.leave(),
+    Acquire: ({ clients }, { c }: { c: string }) => clients.get(c)!.acquire(),
+    Release: ({ clients }, { c }: { c: string }) => clients.get(c)!.release(),
+    Leave: ({ clients }, { c }: { c: string }) => clients.get(c)!.leave(),
   },
   stop: async ({ server, clients }) => {
     for (const client of clients.values()) await client.close();
