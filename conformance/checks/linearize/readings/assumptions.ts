@@ -122,7 +122,7 @@ const refusableOperations = ['txn', 'cas', 'transfer', 'acquire'];
 
 /**
  * Reads `info` as a refusal if the history records no other refusal of that kind, and the process
- * goes on. After a real timeout, Jepsen replaces the process.
+ * continues. After a real timeout, Jepsen replaces the process.
  */
 function withRefusals({ columns }: Check): Partial<Check> | undefined {
   const { names, op, process, invoke, result, table } = columns;

@@ -202,7 +202,7 @@ describe('a crash', () => {
     },
   );
 
-  it('blocks if the retry is told to wait for a lock that never expires', async () => {
+  it('blocks if the retry is refused by a lock that never expires', async () => {
     const Locked = async (s: Subject) => {
       if (!(await s.db.swap('lock', undefined, 1))) return 'busy';
       await Add(s);
@@ -338,7 +338,7 @@ describe('a renaming', () => {
   });
 
   it('leaves alone an id that is an argument', async () => {
-    // The first caller is told that it has won, but the second may write its own name first.
+    // The first call returns success, but the second may write its own name first.
     const Win = async ({ db }: Subject, { user }: { user: number }) => {
       const isFirst = (await db.add('b', 1)) === 1;
       await db.swap('winner', undefined, user);
