@@ -74,6 +74,7 @@ async function repeat(
   sample: string,
   bug: Bug,
   version: 'correct' | 'broken',
+  declare: (code: string) => string = (code) => code,
 ): Promise<StepResult> {
   const workspace = new Workspace(repository, new Map([['.', join(repository, bug.folder)]]));
   onTestFinished(() => workspace.remove());
@@ -81,7 +82,7 @@ async function repeat(
   const other = version === 'correct' ? bug.broken : bug.correct;
   const code = readFileSync(path, 'utf8').replace(other, bug[version]);
   expect(code).toContain(bug[version]);
-  writeFileSync(path, code);
+  writeFileSync(path, declare(code));
   return workspace.run(`bisim ${bug.command} --trace '${join(import.meta.dirname, sample)}'`);
 }
 
@@ -123,8 +124,23 @@ describe.skipIf(!hasJava).each([
   });
 });
 
-it('a schedule with mayStop lets the code stop after its fault', async () => {
+describe('code that stops after the fault of a schedule with mayStop', () => {
   const sample = 'bc2104fab/counter/mayStop.schedule.json';
-  const { exitCode, stdout, stderr } = await repeat(sample, stopAfterFault, 'broken');
-  expect(exitCode, stdout + stderr).toBe(0);
+
+  it('is no violation, but needs a declaration', async () => {
+    const { exitCode, failingGaps, stdout, stderr } = await repeat(
+      sample,
+      stopAfterFault,
+      'broken',
+    );
+    expect(exitCode, stdout + stderr).toBe(4);
+    expect(failingGaps).toEqual(['undeclared-fault']);
+    expect(stdout).toContain('If it may stop, set `recovers: false`.');
+  });
+
+  it('passes with that declaration', async () => {
+    const declare = (code: string): string => code.replace('faults: 1', '$&, recovers: false');
+    const { exitCode, stdout, stderr } = await repeat(sample, stopAfterFault, 'broken', declare);
+    expect(exitCode, stdout + stderr).toBe(0);
+  });
 });
