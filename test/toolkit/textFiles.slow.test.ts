@@ -402,12 +402,3 @@ describe('a line that a crash cut within a character', () => {
     expect(await readCut('\xc3')).toEqual(betweenCharacters);
   });
 });
-
-it.each([
-  ['history', 'h.txt', '0 :invoke :read nil\r0 :ok :read 1\r', command('linearize', 'FILE')],
-  ['log', 'run.log', 'Zoé\rZoë\r\n', validate('--map', 'map.ts')],
-])('refuses a %s whose lines end with a carriage return alone', async (_kind, file, text, read) => {
-  const { exitCode, output } = await read(save(file, Buffer.from(text)));
-  expect(output).toContain('lines end with a carriage return alone');
-  expect(exitCode).toBe(2);
-});

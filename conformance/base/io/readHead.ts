@@ -1,6 +1,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { isFile } from './isFile.ts';
 import { isGzip } from './gzip.ts';
+import { LineEndConverter } from './lineEnds.ts';
 import { previewText } from './utf8.ts';
 
 /** Reads at most `bytesMax` bytes from the start of a file. */
@@ -20,13 +21,15 @@ export function readHead(path: string, bytesMax: number): Buffer {
  */
 export function readLine(path: string, line: number, bytesMax = 2 ** 24): string | undefined {
   if (!isFile(path)) return undefined;
-  const bytes = readHead(path, bytesMax);
+  const head = readHead(path, bytesMax);
+  if (isGzip(head)) return undefined;
+  const bytes = new LineEndConverter().convert(head);
   let [start, end] = [0, -1];
   for (let count = 0; count < line; count += 1) {
     start = end + 1;
     end = bytes.indexOf(0x0a, start);
     if (end < 0) end = bytes.length;
   }
-  if (end === bytesMax || isGzip(bytes)) return undefined;
+  if (end === bytes.length && head.length === bytesMax) return undefined;
   return previewText(bytes.subarray(start, end)).trimEnd() || undefined;
 }

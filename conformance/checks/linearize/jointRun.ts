@@ -1,5 +1,5 @@
 /**
- * Several files may be independent runs, or the parts of one. Unless the user or their format says
+ * Several files may be independent runs, or the parts of one. Unless the user or their contents say
  * which, they are checked in both ways. A stale read in one client's file passes alone if the write
  * that it missed is in another, and a correct read fails alone if the write that it saw is.
  *
@@ -12,29 +12,8 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { printable } from '../../base/text/printable.ts';
 import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
-import type { Columns } from './columns.ts';
-import type { HistoryForm } from './file/form.ts';
 import type { CheckedFile } from './linearizeFiles.ts';
-
-/** The tools that write these formats put a run in one file, and count times from its start. */
-const wholeRunFormats: readonly HistoryForm['format'][] = [
-  'jepsen',
-  'jepsen-log',
-  'porcupine',
-  'plume',
-  'dbcop',
-];
-
-/** Whether the history that was read from the input `name` cannot be part of a larger one. */
-export function isWholeRun(columns: Columns, name: string): boolean {
-  const { files, timeSource, suggested, declaredForm, inferredForm } = columns;
-  // The input is the folder of a run, or selects one of the histories in a file.
-  if (files?.[0]?.file !== name) return true;
-  // etcd's tests use Porcupine's format, but write a file for each client.
-  if (suggested?.model === 'etcd') return false;
-  const format = declaredForm?.format ?? inferredForm?.format;
-  return timeSource === 'lines' || wholeRunFormats.includes(format);
-}
+import { possibleRuns } from './runParts.ts';
 
 interface RunOptions {
   readonly merge?: boolean | undefined;
@@ -64,10 +43,25 @@ export async function checkJointRun(
   options: RunOptions,
   checkMerged: CheckMerged,
 ): Promise<JointResult> {
+  let joint: JointResult = { results, runGaps: [] };
+  if (options.separate === true) return joint;
+  for (const parts of possibleRuns(results.filter(({ operations }) => operations > 0))) {
+    const checked = await checkParts(parts, joint.results, options, checkMerged);
+    joint = { results: checked.results, runGaps: [...joint.runGaps, ...checked.runGaps] };
+  }
+  return joint;
+}
+
+/** `parts` are those of the `results` that may be one run. */
+async function checkParts(
+  parts: readonly CheckedFile[],
+  results: readonly CheckedFile[],
+  options: RunOptions,
+  checkMerged: CheckMerged,
+): Promise<JointResult> {
   const unchanged = { results, runGaps: [] };
-  const parts = results.filter((each) => !each.isWholeRun && each.operations > 0);
   const files = [...new Set(parts.map(({ file }) => file))];
-  if (options.separate === true || files.length < 2) return unchanged;
+  if (files.length < 2) return unchanged;
   const hasViolation = parts.some(({ verdict }) => verdict === 'violation');
   const passApart = parts.every((each) => verdictBeforePolicy(each) === 'ok');
   if (!passApart && !parts.some(mayNeedOthers)) return unchanged;
@@ -76,7 +70,7 @@ export async function checkJointRun(
     merged = (await checkMerged(files, options.limitMs ?? defaultLimitMs(parts)))[0]!;
   } catch (cause) {
     // Not even an interruption may hide a violation.
-    if (hasViolation) return unchanged;
+    if (results.some(({ verdict }) => verdict === 'violation')) return unchanged;
     if (!(cause instanceof HistoryError || cause instanceof UsageError)) throw cause;
     return { results, runGaps: passApart ? [unmergeableGap(files, cause)] : [] };
   }

@@ -93,11 +93,6 @@ export class MappedReader extends EventReader {
 
   override line(text: string): void {
     this.mapText(text, this.#line + 1);
-    if (!text.trim().includes('\r')) return;
-    const problem =
-      'a carriage return does not end a line, so the mapping received all of this one';
-    const next = 'If it separates events, convert it to a line feed.';
-    this.addGapOnce('suspect-input', 'carriage return', this.#line, problem, { next });
   }
 
   /** Adds the events that the mapping's default export gives for the text that starts at `line`. */

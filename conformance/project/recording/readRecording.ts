@@ -9,6 +9,7 @@
 import { createReadStream } from 'node:fs';
 import { hasHeapFor, noteRetained, parsingBytes } from '../../base/limits/heapLimit.ts';
 import { LineBlockSplitter, linesOfBlock } from '../../base/io/lineRuns.ts';
+import { LineEndConverter } from '../../base/io/lineEnds.ts';
 import { readHead } from '../../base/io/readHead.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { gunzipChunks, isGzip } from '../../base/io/gzip.ts';
@@ -106,7 +107,7 @@ export async function readOpeningText(
 ): Promise<string> {
   for await (const bytes of readChunks(path, options)) {
     rejectUtf16(bytes, options.name);
-    return previewText(bytes.subarray(0, 4096));
+    return previewText(new LineEndConverter().convert(bytes.subarray(0, 4096)));
   }
   return '';
 }
@@ -116,11 +117,10 @@ const lineBytesMax = 16 << 20;
 /** Splits UTF-8 chunks into lines, holding an incomplete line until its newline arrives. */
 export class LineSplitter {
   readonly #name: string;
+  readonly #lineEnds = new LineEndConverter();
   readonly #lineRuns = new LineBlockSplitter();
   readonly #decodeLine: typeof decodeCutLine;
   #line = 1;
-  /** Blank lines are not counted. */
-  readonly #lineCounts = { withCr: 0, withoutCr: 0 };
 
   constructor(name: string, { map }: Pick<ReadRecordingOptions, 'map'>) {
     this.#name = name;
@@ -131,7 +131,7 @@ export class LineSplitter {
 
   /** The lines that `bytes` completes. */
   *lines(bytes: Buffer): Generator<string> {
-    for (const run of this.#lineRuns.split(bytes)) {
+    for (const run of this.#lineRuns.split(this.#lineEnds.convert(bytes))) {
       for (const line of linesOfBlock(run)) {
         yield this.#checked(this.#decodeLine(line, this.#name, this.#line));
         this.#line += 1;
@@ -143,23 +143,13 @@ export class LineSplitter {
   /** The text after the last newline, if there is any. */
   get rest(): string | undefined {
     const { rest } = this.#lineRuns;
-    const text =
-      rest.length === 0 ? undefined : this.#checked(decodeCutLine(rest, this.#name, this.#line));
-    // A mapping might check only the first event of such a line. A few may be progress bars.
-    const { withCr, withoutCr } = this.#lineCounts;
-    if (withCr > 0 && withCr >= withoutCr) {
-      const message = `${this.#name}: lines end with a carriage return alone`;
-      throw new UsageError('bad-trace', message, 'Convert the line endings to LF or CRLF.');
-    }
-    return text;
+    if (rest.length === 0) return undefined;
+    return this.#checked(decodeCutLine(rest, this.#name, this.#line));
   }
 
   #checked(text: string): string {
     if (!hasHeapFor(parsingBytes(text))) this.#refuse('the heap has room for');
-    const content = text.trim();
-    if (content.includes('\r')) this.#lineCounts.withCr += 1;
-    else if (content !== '') this.#lineCounts.withoutCr += 1;
-    return text.endsWith('\r') ? text.slice(0, -1) : text;
+    return text;
   }
 
   #refuse(limit: string): never {

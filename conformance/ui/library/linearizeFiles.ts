@@ -53,11 +53,6 @@ async function checkEach(
   return files;
 }
 
-function withPage({
-  view,
-  ownNotes: _,
-  isWholeRun: _isWholeRun,
-  ...result
-}: CheckedFile): FileResult {
+function withPage({ view, ownNotes: _, runPart: _runPart, ...result }: CheckedFile): FileResult {
   return view === undefined ? result : { ...result, timeline: timelinePage(view) };
 }

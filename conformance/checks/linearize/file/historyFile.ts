@@ -9,6 +9,7 @@
  */
 import { isAscii } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
+import { withLineFeeds } from '../../../base/io/lineEnds.ts';
 import { LineBlockSplitter, linesOfBlock } from '../../../base/io/lineRuns.ts';
 import { readHead } from '../../../base/io/readHead.ts';
 import type { Columns } from '../columns.ts';
@@ -23,7 +24,7 @@ import {
   lineLengthMax,
   type ReadOptions,
 } from './lineReader.ts';
-import { checkForm, checkNotJepsen, type Revision } from './form.ts';
+import { checkForm, checkNotJepsen, type HistoryForm, type Revision } from './form.ts';
 import { replayable, StreamTooLong } from './replayable.ts';
 
 /**
@@ -111,9 +112,7 @@ export async function readInto(
   let { head, stream } = await peek(source, headBytes);
   if (isGzip(head)) ({ head, stream } = await peek(gunzipChunks(stream, name), headBytes));
   rejectUtf16(head, name);
-  // The whole file would be read as one line, and perhaps as only one operation.
-  if (!head.includes('\n') && head.subarray(0, -1).includes('\r'))
-    throw new HistoryError(`${name}: lines end with a carriage return alone: use LF or CRLF`);
+  ({ head, stream } = await peek(withLineFeeds(stream), headBytes));
   const isDeclared = reader.form.format !== undefined || reader.form.fields !== undefined;
   if (isDeclared || !nativeLineStart.test(head.toString('latin1', 0, 200))) {
     const { formatOf } = await import('./detectFormat.ts');
@@ -225,7 +224,9 @@ export async function readMergedFiles(
   const isJepsen = (first.declaredForm?.order ?? first.inferredForm?.order) === 'lines';
   if (!isJepsen && first.timeSource === 'lines')
     throw new HistoryError(`${files[0]!.name}: the history has no times, so it cannot be merged`);
-  const form = isJepsen ? { ...options.form, order: 'time' as const } : { ...options.form };
+  const hasOnlyIndexes = first.spans?.index !== undefined && first.spans.time === undefined;
+  const order = hasOnlyIndexes ? 'index' : 'time';
+  const form: HistoryForm = isJepsen ? { ...options.form, order } : { ...options.form };
   return readEachWay({ ...options, form }, read);
 }
 

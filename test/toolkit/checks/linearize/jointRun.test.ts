@@ -48,6 +48,21 @@ const jepsenRun = (value: number): History => [
   { type: 'invoke', f: 'read', value: null, process: 0, time: 30 },
   { type: 'ok', f: 'read', value, process: 0, time: 40 },
 ];
+/** A call of one of Jepsen's clients, which `field` orders. */
+const jepsenCall = (
+  process: number,
+  f: string,
+  value: unknown,
+  field: string,
+  at: number,
+): History => [
+  { type: 'invoke', f, value: f === 'read' ? null : value, process, [field]: at },
+  { type: 'ok', f, value, process, [field]: at + 1 },
+];
+const jepsenWriter = (field: string): History => [
+  ...jepsenCall(0, 'write', 1, field, 0),
+  ...jepsenCall(0, 'read', 1, field, 2),
+];
 const porcupineRun = (value: string): History => [
   { ClientId: 0, Input: { op: 'put', key: 'k', value }, Call: 10, Output: {}, Return: 20 },
   { ClientId: 0, Input: { op: 'get', key: 'k' }, Call: 30, Output: { value }, Return: 40 },
@@ -112,6 +127,36 @@ it.each([
   ["Porcupine's runs", 'ok', [porcupineRun('a'), porcupineRun('b')]],
 ])('needs no flag for %s', async (_, verdict, files) => {
   expect((await linearizeFiles(save(files), {})).verdict).toBe(verdict);
+});
+
+it.each([
+  ['another client', 1, 'time'],
+  ['another client', 1, 'index'],
+  ['the same client', 0, 'time'],
+  ['the same client', 0, 'index'],
+])("finds a stale read by %s (%i) in Jepsen's next file, by its %s", async (_, process, field) => {
+  const files = save([jepsenWriter(field), jepsenCall(process, 'read', null, field, 4)]);
+  const options = { model: 'register' };
+  expect(gapsOf(await linearizeFiles(files, options))).toContain('separate-files');
+  expect((await linearizeFiles(files, { ...options, merge: true })).verdict).toBe('violation');
+  expect((await linearizeFiles(files, { ...options, separate: true })).verdict).toBe('ok');
+});
+
+it("passes Jepsen's runs that repeat an index, although their times follow each other", async () => {
+  const numbered = (start: number): History =>
+    [
+      ...jepsenCall(0, 'read', null, 'time', start),
+      ...jepsenCall(0, 'write', 1, 'time', start + 2),
+    ].map((event, index) => ({ ...event, index }));
+  expect((await linearizeFiles(save([numbered(0), numbered(100)]), {})).verdict).toBe('ok');
+});
+
+it("finds a stale read in the file of another of Porcupine's clients", async () => {
+  const reader = porcupineRun('a')
+    .slice(1)
+    .map((each) => ({ ...each, ClientId: 1, Output: { value: '' } }));
+  const result = await linearizeFiles(save([porcupineRun('a'), reader]), {});
+  expect(gapsOf(result)).toContain('separate-files');
 });
 
 it('merges the parts of a run beside a whole one', async () => {

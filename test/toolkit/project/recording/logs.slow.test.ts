@@ -181,17 +181,16 @@ describe('a mapping', () => {
     await expect(traceOf(`${log}\n`, identityMapping)).rejects.toThrow('log:2: the mapping threw');
   });
 
-  it.each(['A\rB\r', 'A\rB\r\n\n', '\nA\rB\r', 'A\nB\rC\r', 'A\rB\r\nC\rD\r\n'])(
-    'refuses the log %j, whose lines end with carriage returns',
+  it.each(['A\rB\rC', 'A\rB\rC\r', 'A\nB\rC\n', 'A\rB\r\nC\r\n', 'A\r\r\nB\r\r\nC'])(
+    'receives three lines of the log %j',
     async (log) => {
-      await expect(traceOf(log, firstLetterMapping)).rejects.toThrow('carriage return');
+      expect(stepTexts(await traceOf(log, firstLetterMapping))).toEqual(['1 A', '2 B', '3 C']);
     },
   );
 
-  it('receives a progress bar as one line, with a note', async () => {
-    const trace = await traceOf('0%\r50%\r100%\nA\r\r\nB\n', firstLetterMapping);
-    expect(stepTexts(trace)).toEqual(['2 A', '3 B']);
-    expect(trace.notes[0]).toContain('log:1: a carriage return does not end a line');
+  it('receives each state of a progress bar as a line, and the event that replaces it', async () => {
+    const trace = await traceOf('0%\r50%\rA\nB\n', firstLetterMapping);
+    expect(stepTexts(trace)).toEqual(['3 A', '4 B']);
   });
 });
 

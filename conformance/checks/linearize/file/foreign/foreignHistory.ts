@@ -144,17 +144,27 @@ function adapterFor(first: Fields, syntax: Format, source: ForeignSource, line: 
   const { order, ...otherChoices } = reader.form;
   const mayHaveOrder = order === 'lines' && (kind === 'records' || isPorcupineEvent(first));
   checkNotJepsen(mayHaveOrder ? otherChoices : reader.form, name);
-  if (kind === 'bisim') return { convert: (record) => [record] };
+  if (kind === 'bisim') return { convert: (record) => [withStatus(record)] };
   if (kind === 'records') return new NamedFieldsAdapter(reader);
   if (isPorcupine(first)) return new PorcupineAdapter(reader);
   const { message } = contradiction('format', kind, 'this record lacks Input, Call or Return');
   throw new HistoryFileError(name, line, message);
 }
 
+/** In a table or an array, an operation without a status has completed if it has an end time. */
+function withStatus(record: Fields): Fields {
+  if ('type' in record || (record['status'] ?? null) !== null) return record;
+  return { ...record, status: (record['return'] ?? null) === null ? 'info' : 'ok' };
+}
+
+/** Without any of these, a record may have its outcome in a field of another name. */
+const nativeFields = ['type', 'status', 'token', 'position', 'eventual'];
+
 function recordKindOf(first: Fields, { format, fields }: HistoryForm): RecordKind {
   if (format === 'bisim' || format === 'jepsen' || format === 'porcupine') return format;
   if (format === 'records' || fields !== undefined) return 'records';
-  if (isNativeRecord(first)) return 'bisim';
+  if (isNativeRecord(first))
+    return nativeFields.some((field) => field in first) ? 'bisim' : 'records';
   if (isJepsen(first)) return 'jepsen';
   return isPorcupine(first) ? 'porcupine' : 'records';
 }

@@ -2,6 +2,7 @@
  * Gathers what all events of a Jepsen history say about its form, in constant memory per process.
  * No single event can decide it: `[1 2]` has a key only if every call has one.
  */
+import type { Span } from '../../columns.ts';
 import { isObject } from '../../../../base/collections/isObject.ts';
 import { gap } from '../../../../base/verdict/findings.ts';
 import type { Revision } from '../form.ts';
@@ -159,6 +160,8 @@ export class OrderSurvey {
   #conflictLine: number | undefined;
   #latestCall = -Infinity;
   #latestReturn = -Infinity;
+  /** NaN once an event has lacked the field. */
+  #earliest = Infinity;
 
   constructor(field: 'time' | 'index') {
     this.field = field;
@@ -169,9 +172,15 @@ export class OrderSurvey {
     return `the ${this.field} in line ${this.#conflictLine} contradicts the order of the lines`;
   }
 
+  get span(): Span | undefined {
+    if (!Number.isFinite(this.#earliest)) return undefined;
+    return { first: this.#earliest, last: Math.max(this.#latestCall, this.#latestReturn) };
+  }
+
   /** Only the order between a call and a response can change a verdict. */
   note(written: unknown, kind: 'call' | 'return', line: number): void {
     const time = approximateTime(written);
+    this.#earliest = Math.min(this.#earliest, time);
     if (time < (kind === 'call' ? this.#latestReturn : this.#latestCall))
       this.#conflictLine ??= line;
     if (kind === 'call' && time > this.#latestCall) this.#latestCall = time;
