@@ -74,15 +74,11 @@ async function checkIsolation(
   try {
     return await checkByDependencies(columns, level, init, options);
   } catch (error) {
-    const { RepeatedWrite } = await import('./transactions/transactionEdges.ts');
-    // Dependencies cannot be inferred if a value is written twice. Strict serializability can then
-    // still be checked as linearizability of the whole store, unless a read is eventually
-    // consistent.
-    const canSearch = level === 'strict-serializable' && !columns.eventual.includes(1);
-    if (!(error instanceof RepeatedWrite && canSearch)) throw error;
+    const { needsWholeStore, wholeStoreLimitMs } = await import('./transactions/repeatedWrites.ts');
+    if (!needsWholeStore(error, columns, level)) throw error;
     const { multiRegister } = await import('./models/multiRegister.ts');
     return checkLinearizability(columns, compileModel(multiRegister(init)), {
-      limitMs: 10_000,
+      limitMs: wholeStoreLimitMs,
       ...options,
     });
   }

@@ -17,10 +17,15 @@ import {
   withGaps,
   type HistoryFindings,
 } from '../../checks/linearize/evidence.ts';
-import type { CheckedHistory, CheckOptions } from '../../checks/linearize/linearizability.ts';
+import {
+  searchLinearizable,
+  type CheckedHistory,
+  type CheckOptions,
+} from '../../checks/linearize/linearizability.ts';
 import type { Model } from '../../checks/linearize/model.ts';
 import { compileModel } from '../../checks/linearize/models/compileModel.ts';
 import { kvModel } from '../../checks/linearize/models/kv.ts';
+import { multiRegister } from '../../checks/linearize/models/multiRegister.ts';
 import { transactionModel } from '../../checks/linearize/models/transactionModel.ts';
 import { checkKeysConsistent, checkRequiredData } from '../../checks/linearize/prepareCheck.ts';
 import type { Searched, SearchRequest } from '../../checks/linearize/readings/reading.ts';
@@ -31,6 +36,10 @@ import {
   type History,
   type ReviewOptions,
 } from '../../checks/linearize/readings/reviewInMemory.ts';
+import {
+  needsWholeStore,
+  wholeStoreLimitMs,
+} from '../../checks/linearize/transactions/repeatedWrites.ts';
 import {
   searchTransactions,
   type TransactionOptions,
@@ -125,7 +134,8 @@ export function checkStaleness(
 
 /**
  * Checks a history of `txn` operations against an isolation level.
- * @throws {@link HistoryError} if a non-null value is written twice to one key.
+ * @throws {@link HistoryError} if a non-null value is written twice to one key, unless the level is
+ * `strict-serializable` and no read is eventual. A violation then names no anomaly.
  */
 export function checkTransactions(
   history: readonly Operation[],
@@ -137,8 +147,23 @@ export function checkTransactions(
     consistency: { kind: 'transactions', level },
   } as const;
   return checkOperations(history, standard, options, (operations, limits) =>
-    searchTransactions(operations, level, { ...options, ...limits }),
+    searchIsolation(operations, level, { ...options, ...limits }),
   );
+}
+
+function searchIsolation(
+  history: readonly Operation[],
+  level: IsolationLevel,
+  options: TransactionOptions,
+): TransactionResult & HistoryFindings {
+  try {
+    return searchTransactions(history, level, options);
+  } catch (error) {
+    if (!needsWholeStore(error, toColumns(history), level)) throw error;
+    const { init = null, limitMs = wholeStoreLimitMs } = options;
+    const found = searchLinearizable(history, multiRegister(init), { limitMs, order: true });
+    return { ...found, level, anomalies: [] };
+  }
 }
 
 /** For the levels whose search takes a list. The caller's own operations appear in its result. */

@@ -96,3 +96,11 @@ describe('named anomalies', () => {
     },
   );
 });
+
+it.each([
+  ['1', 'ok'],
+  ['2', 'violation'],
+])('judges a read of %s after a repeated write as %s, like the command', (value, verdict) => {
+  const writes = [txn('w x 1', [0, 1]), txn('w x 2', [2, 3]), txn('w x 1', [4, 5])];
+  expect(checkTransactions([...writes, txn(`r x ${value}`, [6, 7])]).verdict).toBe(verdict);
+});

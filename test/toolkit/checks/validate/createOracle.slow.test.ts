@@ -134,6 +134,22 @@ Next == Open`,
     );
   });
 
+  it('refuses a cfg whose override misses its definition, like the command', async () => {
+    const model = join(folder, 'Capped.cfg');
+    const body =
+      "EXTENDS Naturals\nVARIABLE x\nLimit == 9\nInit == x = 0\nNext == x < Limit /\\ x' = x + 1";
+    const binding = {
+      spec: await writeModule('Capped', body),
+      model,
+      view: (x: number) => ({ x }),
+    };
+    await writeFile(model, 'INIT Init\nNEXT Next\nCONSTANT Limt = 1\n');
+    await expect(createOracle(binding, { from: folder })).rejects.toThrow('[bypassed-override]');
+
+    await writeFile(model, 'INIT Init\nNEXT Next\nCONSTANT Limit = 1\n');
+    expect([1, 2]).not.toBeStepOf(await createOracle(binding, { from: folder }));
+  });
+
   describe('with bad input', () => {
     let slowOracle: StepOracle<unknown>;
     beforeAll(async () => {
