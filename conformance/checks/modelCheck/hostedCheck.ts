@@ -45,6 +45,7 @@ import { subjectOf } from './modelFindings.ts';
 import { LogFollower, NotALog, type FalseCursor } from './traceSpec/logFollower.ts';
 import { LogStepper } from './traceSpec/logStepper.ts';
 import { contradictedTraceSpec } from './traceSpec/specKind.ts';
+import { skippedTemporalGaps } from './skippedTemporal.ts';
 import { dataFolders } from './tlcInputs.ts';
 import { rejectEmptySearch } from './warnings.ts';
 import { type SearchResult, searchResult } from './searchResult.ts';
@@ -139,6 +140,8 @@ async function searchHosted(
         })
       : hostedSearch.run(checkDeadlock, onProgress);
     await runYielding(steps, { timeoutMs, memoryMb, signal });
+    if (hostedSearch.isTemporalCheckPartial)
+      host.gaps.push(...earlyExitGaps(program, model, follower));
     if (!simulation)
       onVisited?.({
         states: hostedSearch.reachedStates,
@@ -172,6 +175,20 @@ async function searchHosted(
   }
   const { states, ...outcome } = ending;
   return { ...outcome, ...(states && { trace: await model.steps(program.variables, states) }) };
+}
+
+/** A property about the progress in a log is settled by the match of that log. */
+function earlyExitGaps(
+  { behaviour }: Program,
+  model: HostedModel,
+  follower: LogFollower | undefined,
+): Gap[] {
+  const title = 'a search that the spec ends early';
+  const next = 'Remove TLCSet("exit", TRUE) from the spec.';
+  return [...new Set(behaviour.temporal)]
+    .filter((name) => !(follower?.isActive && follower.isAboutProgress(name, 'TLCGet')))
+    .flatMap((name) => skippedTemporalGaps(name, model, { title, next }))
+    .map((each) => ({ ...each, next }));
 }
 
 const stuckGap = (entry: LogEntry): Gap =>
@@ -274,21 +291,29 @@ export function outcomeFromError(error: unknown, options: ModelCheck, reason: st
 const truncationText = ({ text, value, location }: TruncatedNumber): string =>
   `${shorten(text, 40)} in ${location} is not a 32-bit integer, and was read as ${value}`;
 
-/** A pass says nothing about a log that has no event, or whose numbers were altered. */
+/** Whether a search may have ended in this way only because it had no event to take. */
+const mayLackEvents = ({ verdict, kind, trace = [] }: Outcome): boolean =>
+  verdict === 'ok' ||
+  (verdict === 'violation' &&
+    (kind === 'deadlock' || kind === 'postcondition' || trace.length <= 1));
+
+/** Replaces an outcome that says nothing, because the log has no event or its numbers were altered. */
 function findUncheckedLog(
+  outcome: Outcome,
   logs: Logs,
   { specKind }: ModelCheck,
 ): (Outcome & { next: string }) | undefined {
   const { emptyFiles, isEmpty, firstTruncatedUse } = logs;
-  if (isEmpty && emptyFiles.length > 0 && specKind !== 'design')
+  if (isEmpty && emptyFiles.length > 0 && specKind !== 'design' && mayLackEvents(outcome))
     return {
       verdict: 'unknown',
       kind: 'empty',
       message: `The spec read no event from ${emptyFiles.join(', ')}, so no log was checked.`,
-      next: 'Check the path, and that the program has written and flushed its log.',
+      next: 'Check the path, and that the program has written and flushed its log. If the file only holds data, pass --spec-kind design.',
     };
-  if (firstTruncatedUse === undefined) return undefined;
+  if (outcome.verdict !== 'ok' || firstTruncatedUse === undefined) return undefined;
   return {
+    ...outcome,
     verdict: 'unknown',
     kind: 'unsupported',
     message: `${truncationText(firstTruncatedUse)}. The spec passes, but it uses that number.`,
@@ -399,17 +424,15 @@ export async function hostedCheck(
     };
   const { host } = model;
   const { diameter: depth, ...counts } = host.stats;
-  const { next, ...unchecked } =
-    (outcome.verdict === 'ok' && findUncheckedLog(host.logs, options)) || {};
-  const unread = outcome.verdict === 'ok' && !next ? unreadFileGaps(host, options) : [];
+  const unchecked = findUncheckedLog(outcome, host.logs, options);
+  const unread = outcome.verdict === 'ok' && !unchecked ? unreadFileGaps(host, options) : [];
   const gaps = [...unread, ...host.gaps];
   const warnings: (Gap | string)[] = [...gaps];
   const { firstTruncatedUse } = host.logs;
   if (outcome.verdict !== 'ok' && firstTruncatedUse)
     warnings.push(truncationText(firstTruncatedUse));
   const search = searchResult('engine', {
-    ...outcome,
-    ...unchecked,
+    ...(unchecked ?? outcome),
     ...counts,
     depth,
     seconds,
@@ -436,7 +459,7 @@ export async function hostedCheck(
     readFiles: [...host.files.texts.keys()].map((path) => shownPath(path, options)),
     data: dataOf(model),
     actionCounts: toCoverage(host.actions),
-    ...(next && { next }),
+    ...(unchecked && { next: unchecked.next }),
     engineAloneReason: reason,
     mayReadFiles: true,
   };

@@ -7,7 +7,7 @@
  */
 import { LimitReached, UnsupportedError } from '../../tla/engine/entry/values.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
-import { loadEngineSearch, StateLimitReached } from './engineSearch.ts';
+import { loadEngineSearch, safetySearch, StateLimitReached } from './engineSearch.ts';
 import { emptyInitMessage } from './warnings.ts';
 import { searchResult } from './searchResult.ts';
 
@@ -17,7 +17,7 @@ export async function limitedSearch(
 ): Promise<SearchOutcome> {
   const options = { ...context.options, statesMax: undefined };
   const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
-  const loaded = await loadEngineSearch(context, { inTlcOrder: false, withTemporal: false });
+  const loaded = await loadEngineSearch(context, safetySearch);
   const run = await loaded.run({ timeoutMs, memoryMb, signal });
   const common = { unchecked: loaded.temporal };
   if (run.error) {

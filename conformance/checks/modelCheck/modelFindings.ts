@@ -58,7 +58,9 @@ export function propertyNames(cfg: Cfg): string[] {
 export const hasConstraints = ({ constraints, actionConstraints }: Cfg): boolean =>
   constraints.length + actionConstraints.length > 0;
 
-const scopeOf = (cfg: Cfg): ClaimScope => (hasConstraints(cfg) ? 'bounded' : 'exhaustive');
+/** The scope of a complete search. A constraint or a view keeps it from some states of the model. */
+export const scopeOf = (cfg: Cfg): ClaimScope =>
+  hasConstraints(cfg) || cfg.view !== undefined ? 'bounded' : 'exhaustive';
 
 /** The claims of a complete search that passed with this many distinct states. */
 export function passedClaims(subject: string, cfg: Cfg, evidence: number): Claim[] {

@@ -6,6 +6,12 @@ import type { GeneratedModel } from '../../results/schemas/combinationsReport.ts
 import type { Limits } from '../../tla/engine/entry/programs.ts';
 import { formatCfg, type Cfg } from '../../tla/spec/cfg.ts';
 import type { SpecSource } from '../../tla/spec/loadSpec.ts';
+import type { SpecSyntax } from '../../tla/spec/syntax.ts';
+import type { Gap } from '../../base/verdict/findings.ts';
+import {
+  skippedTemporalGaps,
+  type PartialSearch,
+} from '../../checks/modelCheck/skippedTemporal.ts';
 import type { Attempt } from './rounds.ts';
 import { modelProblem } from '../../checks/modelCheck/modelProblem.ts';
 import type { SearchProblem } from '../../results/model/searchProblem.ts';
@@ -17,14 +23,25 @@ export interface SearchContext extends Limits {
 export interface GeneratedSearch
   extends Attempt, Pick<GeneratedModel, 'status' | 'reason' | 'symmetry'> {
   readonly failure?: SearchProblem;
-  /** Liveness properties, which the search ignores. */
-  readonly unchecked: readonly string[];
+  /** One gap for each temporal property that the search does not decide. */
+  readonly skipped: readonly Gap[];
 }
+
+const generatedSearch: PartialSearch = {
+  title: 'the search of generated models',
+  next: 'Give the combinations entry a cfg without it, and check it in a listed model.',
+};
 
 export async function searchModel(
   cfg: Cfg,
   statesMax: number,
-  { source: { module, libraryPaths, jar }, timeoutMs, memoryMb, signal }: SearchContext,
+  {
+    source: { module, libraryPaths, jar },
+    syntax,
+    timeoutMs,
+    memoryMb,
+    signal,
+  }: SearchContext & { readonly syntax: SpecSyntax },
 ): Promise<GeneratedSearch> {
   const result = await checkModel(
     { module, libraryPaths, cfg: formatCfg(cfg) },
@@ -40,7 +57,9 @@ export async function searchModel(
     ...outcome,
     distinct,
     depth: hasUncheckedLevel ? Math.max(0, depth - 1) : depth,
-    unchecked,
+    skipped: unchecked.flatMap((name) =>
+      skippedTemporalGaps(name, { syntax, cfg }, generatedSearch),
+    ),
     ...(symmetry && { symmetry }),
     isAtLimit: kind === 'states',
     isFailure: outcome.failure !== undefined,

@@ -32,6 +32,8 @@ export interface ModelSource extends SpecSource {
   readonly explainsSteps?: boolean;
   /** Also compiles the temporal properties and the fairness, which the engine may not support. */
   readonly withTemporal?: boolean;
+  /** Without `withTemporal`: checks the safety formulas inside the temporal properties. */
+  readonly withNestedSafety?: boolean;
   /** Bypasses the cache, which hundreds of programs that run once would only fill. */
   readonly isSingleUse?: boolean;
   /** Finds successors in the order in which TLC does. */
@@ -87,6 +89,7 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
     String(source.explainsSteps === true),
     String(source.inTlcOrder === true),
     String(source.withTemporal === true),
+    String(source.withNestedSafety === true),
   ]);
   const cache = new Cache({ warn: () => undefined });
   const isCacheable = source.actions === undefined && source.isSingleUse !== true;

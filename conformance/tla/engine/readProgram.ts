@@ -161,6 +161,7 @@ export async function readProgram(
       withStepCheck: source.withStepCheck === true && !tracksPosition,
       hasHost: host !== undefined,
       withTemporal: source.withTemporal === true,
+      withNestedSafety: source.withNestedSafety === true,
       inTlcOrder: source.inTlcOrder === true,
       replacements,
       tracksPosition,

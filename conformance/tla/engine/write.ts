@@ -4,7 +4,13 @@
 
 import { type Requirement, findExtraSafetyConjunct } from '../spec/requirements.ts';
 import { actionSteps, builtin, type Action, type ActionSteps } from './actionSteps.ts';
-import { readBehaviour, type Behaviour, type Property, type Subformula } from './behaviour.ts';
+import {
+  readBehaviour,
+  withNestedSafety,
+  type Behaviour,
+  type Property,
+  type Subformula,
+} from './behaviour.ts';
 import { randomDraw } from './compile/analysis.ts';
 import { Compiler, type Declared } from './compile/compiler.ts';
 import { NextActions } from './compile/nextActions.ts';
@@ -336,6 +342,7 @@ export interface WriteOptions {
   readonly hasHost: boolean;
   /** Also compiles the temporal formulas. A program with a host always has them. */
   readonly withTemporal?: boolean;
+  readonly withNestedSafety?: boolean;
   /** Finds successors in the order in which TLC does. */
   readonly inTlcOrder?: boolean;
   /** The definitions that a variant of the spec replaces. */
@@ -394,7 +401,8 @@ export function writeProgram(
 ): CompiledSpec {
   const { reader, variables, c, writer } = searchWriterFor(syntax, cfg, replacements);
   const withTemporal = options.hasHost || options.withTemporal === true;
-  const behaviour = readBehaviour(reader, cfg, options.hasHost, withTemporal);
+  const formulas = readBehaviour(reader, cfg, options.hasHost, withTemporal);
+  const behaviour = options.withNestedSafety ? withNestedSafety(formulas) : formulas;
   c.hasHost = options.hasHost;
   c.isInTlcOrder =
     options.inTlcOrder === true ||

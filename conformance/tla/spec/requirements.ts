@@ -38,6 +38,8 @@ export interface UnsupportedConjunct extends Pick<Requirement, 'name' | 'source'
 export interface Requirements {
   readonly required: readonly Requirement[];
   readonly unsupported: readonly UnsupportedConjunct[];
+  /** Whether a conjunct was left out because no finite run can violate it. */
+  readonly hasLiveness: boolean;
 }
 
 type Origin = Pick<Requirement, 'name' | 'source'>;
@@ -49,6 +51,7 @@ const isTemporal = (expression: XmlElement): boolean => levelOf(expression) === 
 class RequirementCollector implements Requirements {
   readonly required: Requirement[] = [];
   readonly unsupported: UnsupportedConjunct[] = [];
+  hasLiveness = false;
   readonly #enclosingOperatorIds = new Set<string>();
   #generatedOperatorCount = 0;
 
@@ -63,7 +66,10 @@ class RequirementCollector implements Requirements {
       this.required.push({ ...origin, kind: 'initial', expression });
       return;
     }
-    if (this.#isLiveness(expression, new Set())) return;
+    if (this.#isLiveness(expression, new Set())) {
+      this.hasLiveness = true;
+      return;
+    }
     const [operand] = syntax.operands(expression);
     if (syntax.operator(expression)?.name === '[]' && operand && !isTemporal(operand)) {
       const isStep = syntax.operator(operand)?.name === '$SquareAct' || levelOf(operand) === 2;

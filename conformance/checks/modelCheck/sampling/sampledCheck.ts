@@ -27,9 +27,9 @@ import {
   evaluationErrorMessage,
   withinBudget,
 } from '../../../tla/engine/entry/values.ts';
-import { formatCfg, withoutSearchSections, type Cfg } from '../../../tla/spec/cfg.ts';
+import { formatCfg, withoutSearchSections } from '../../../tla/spec/cfg.ts';
 import { loadSyntax } from '../../../tla/spec/loadSpec.ts';
-import { safetyPartsOf } from '../../../tla/spec/requirements.ts';
+import { skippedTemporalGaps, type PartialSearch } from '../skippedTemporal.ts';
 import { SpecError } from '../../../tla/spec/specError.ts';
 import type { SpecSyntax } from '../../../tla/spec/syntax.ts';
 import { isStopped, type TlcCoverage } from '../../../tla/tlc/result.ts';
@@ -141,6 +141,9 @@ async function sample(
   const coverage = context.options.coverage === false ? [] : actionCounts;
   const finding = finder?.finding ?? verdictWithoutFailure(result, budget, context);
   const idle = reached.properties.filter((each) => finding.verdict === 'ok' && !each.evaluations);
+  const skipped = model.temporal.flatMap((name) =>
+    skippedTemporalGaps(name, { syntax, cfg: context.model.cfg }, searchWithinBudget),
+  );
   const goals = context.goals?.names.map((name, i) => ({
     name,
     reached: reports.some((each) => each.goals[i]?.reached),
@@ -151,12 +154,9 @@ async function sample(
     actionCounts,
     rarePaths: reports.flatMap(({ paths = [] }) => paths),
     ...(goals && finding.verdict === 'ok' && { goals }),
-    unchecked: model.temporal,
+    unchecked: skipped.map(({ name }) => name!),
     exceptUpdates: reports.flatMap(({ exceptUpdates }) => exceptUpdates),
-    gaps: [
-      ...model.temporal.map((name) => temporalGap(name, syntax, context.model.cfg)),
-      ...idle.map(({ name }) => idleGap(name)),
-    ],
+    gaps: [...skipped, ...idle.map(({ name }) => idleGap(name))],
     notes: [
       reports.some((each) => each.stalledMs) && 'a slow step was abandoned when the search stopped',
       restarts > 0 &&
@@ -165,21 +165,10 @@ async function sample(
   };
 }
 
-/** Of a temporal formula, the search evaluates only each unconditional `[]P` and `[][A]_v`. */
-function temporalGap(name: string, syntax: SpecSyntax, cfg: Cfg): Gap {
-  const text = `the search within a budget does not check the temporal part of ${name}`;
-  const { required, unsupported } = safetyPartsOf(syntax, cfg, name);
-  const skipped = required.filter(
-    ({ kind, nesting }) =>
-      nesting === 'conditional' || (nesting === 'scoped' && kind === 'initial'),
-  );
-  if (unsupported.length === 0 && skipped.length === 0)
-    return gap('unchecked-liveness', text, { name });
-  return gap('unchecked-property', `${text}, which a finite behaviour may violate`, {
-    name,
-    next: 'Check it with a full search, and give the search within a budget a cfg without it.',
-  });
-}
+const searchWithinBudget: PartialSearch = {
+  title: 'the search within a budget',
+  next: 'Check it with a full search, and give the search within a budget a cfg without it.',
+};
 
 /** A step that changes none of its variables satisfies a property without an evaluation. */
 const idleGap = (name: string): Gap =>

@@ -9,7 +9,6 @@ import { Random } from '../../../base/runtime/random.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { SimulateMode } from '../../tlc/flags.ts';
 import type { TlcKind } from '../../tlc/result.ts';
-import { gap } from '../../../base/verdict/findings.ts';
 import { createCanonicalImage, createClassFilter } from '../equivalenceClasses.ts';
 import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
 import {
@@ -121,6 +120,8 @@ export class HostedSearch {
   endedBy: string | undefined;
   /** Whether a deadlock has signalled it. */
   endsInDeadlock = false;
+  /** Whether the spec ended the search before the temporal properties were decided. */
+  isTemporalCheckPartial = false;
   readonly #guide: SearchGuide | undefined;
   /** The states to expand, by rank. The highest rank goes first. */
   readonly #queues: ({ readonly states: number[]; head: number } | undefined)[] = [];
@@ -566,14 +567,7 @@ export class HostedSearch {
       throw new SearchFailure(kind, message, { property, lasso, trace });
     }
     const { stats, gaps } = this.#host;
-    if (stats.queue > 0)
-      gaps.push(
-        gap(
-          'unchecked-liveness',
-          'the spec ended the search early, so temporal properties were checked only in part',
-          { next: 'Remove TLCSet("exit", TRUE) from the spec.' },
-        ),
-      );
+    if (stats.queue > 0) this.isTemporalCheckPartial = true;
     else if (isVacuous) gaps.push(vacuousLivenessGap());
   }
 }

@@ -1,4 +1,5 @@
 /** Runs the checks of `bisim check`, and converts each result to the plain data of its report. */
+import { scopeOf } from '../../../checks/modelCheck/modelFindings.ts';
 import { relative } from 'node:path';
 import { checkModel, counterexampleSteps } from '../../../checks/modelCheck/checkModel.ts';
 import type {
@@ -130,8 +131,7 @@ export function remarkFields(result: ModelResult): Pick<CheckRun, 'warnings' | '
 }
 
 function isExhaustiveSearch({ model: { cfg } }: ModelResult, { mode }: RunSettings): boolean {
-  const constraints = [...cfg.constraints, ...cfg.actionConstraints];
-  return (mode === 'check' || mode === 'distributed') && constraints.length === 0;
+  return (mode === 'check' || mode === 'distributed') && scopeOf(cfg) === 'exhaustive';
 }
 
 function toReportCall(step: Omit<TlcTraceStep, 'state'>): NonNullable<CheckRun['back']> {
