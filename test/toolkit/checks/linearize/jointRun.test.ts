@@ -122,6 +122,11 @@ it.each([
 
 it.each([
   ['files that pass in both ways', 'ok', [writer, [put(2, 30, 2), get(2, 40, 2)]]],
+  [
+    'simultaneous clients of one name that pass in both ways',
+    'ok',
+    [writer, [put(0, 11, 1), get(1, 21, 1)]],
+  ],
   ['files that fail in both ways', 'violation', [writer, [get(2, 30, 7)]]],
   ["Jepsen's runs", 'ok', [jepsenRun(1), jepsenRun(2)]],
   ["Porcupine's runs", 'ok', [porcupineRun('a'), porcupineRun('b')]],
