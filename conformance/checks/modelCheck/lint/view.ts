@@ -21,13 +21,21 @@ export async function testView(pass: SearchResult, context: CheckContext): Promi
   if (view === undefined) return [];
   const { files, jar, memoryMb, signal = new AbortController().signal } = context.options;
   const statesMax = Math.max(statesMin, costShare * pass.distinct);
+  const timeoutMs = Math.max(timeoutMsMin, costShare * pass.seconds * 1_000);
   const withoutView: CheckContext = {
     ...context,
     model: { ...context.model, cfg, cfgText: formatCfg(cfg) },
-    options: { files, ...(jar && { jar }), signal, statesMax, coverage: false },
+    options: {
+      files,
+      ...(jar && { jar }),
+      signal,
+      statesMax,
+      timeoutMs,
+      memoryMb,
+      coverage: false,
+    },
   };
   const search = await loadEngineSearch(withoutView, safetySearch);
-  const timeoutMs = Math.max(timeoutMsMin, costShare * pass.seconds * 1_000);
   const run = await search.run({ timeoutMs, memoryMb, signal });
   signal.throwIfAborted();
   if (run.error || run.outcome.search.verdict !== 'violation') return [];
