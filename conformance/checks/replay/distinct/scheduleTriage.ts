@@ -25,6 +25,15 @@ const diagnosesMax = 200;
 /** More overlapping calls than this are tried alone only in the order in which they began. */
 const permutedCallsMax = 4;
 
+/** An effect of a shrunk schedule, traced to the steps at which a call must not be disturbed. */
+interface Race<S> {
+  readonly effect: string;
+  readonly name: string;
+  readonly sightings: readonly string[];
+  /** The schedule in the window that has this effect, and the fewest others. */
+  readonly example: RunResult<S>;
+}
+
 export class ScheduleTriage<S> {
   /** The time of the diagnoses, which is not taken from the search. */
   spentMs = 0;
@@ -74,13 +83,33 @@ export class ScheduleTriage<S> {
     return { ...result, failure: undefined };
   }
 
-  /** Whether a failure is a known bug, or also occurs without its overlaps. */
+  /** Whether a failure is a known bug, or also occurs without its overlaps and faults. */
   async hasOtherCause(found: RunResult<S>): Promise<boolean> {
-    return this.knownBug(found) !== undefined || (await this.sequentialCause(found)) !== undefined;
+    if (this.knownBug(found) !== undefined) return true;
+    if ((await this.sequentialCause(found)) !== undefined) return true;
+    const { calls, runs, disturbedRuns } = this.runner;
+    const startedAt = performance.now();
+    await this.sightKnownRaces(found);
+    Object.assign(this.runner, { calls, runs, disturbedRuns });
+    this.spentMs += performance.now() - startedAt;
+    return this.knownBug(found) !== undefined;
+  }
+
+  /** Attributes the new effects of a failure to the known bugs that have their windows. */
+  private async sightKnownRaces(found: RunResult<S>): Promise<void> {
+    const mayBeKnown = this.bugByWindow.size > 0 && found.failure!.schedule !== undefined;
+    // A hang or an exception has a name of its own, whatever its window.
+    if (!mayBeKnown || !isWrongValue(found.failure!) || this.diagnoses >= diagnosesMax) return;
+    this.diagnoses += 1;
+    for (const { name, sightings } of await this.racesOf(await this.shrinkRace(found))) {
+      const bug = this.bugByWindow.get(name);
+      if (bug === undefined) continue;
+      for (const sighting of sightings) this.bugBySighting.set(sighting, bug);
+    }
   }
 
   private async record(found: RunResult<S>, waiver: Waiver | undefined): Promise<void> {
-    const { distinct, runner } = this;
+    const { distinct } = this;
     const known = this.knownBug(found);
     if (known !== undefined) {
       // Two waivers may list the same race.
@@ -97,7 +126,16 @@ export class ScheduleTriage<S> {
     this.diagnoses += 1;
     if (!(await this.isConfirmed(found))) return;
     const effects = this.newEffects(found);
-    const shrunk = await runner.shrink(
+    const waive = (effect: string, name: string): void => {
+      if (waiver && effects.includes(effect)) distinct.waivers!.addWindow(waiver, name);
+    };
+    await this.recordRace(await this.shrinkRace(found), stepCountOf(found.failure!), waive);
+  }
+
+  /** Shrinks a failure as long as it is a race, and keeps one of its new effects. */
+  private async shrinkRace(found: RunResult<S>): Promise<RunResult<S>> {
+    const effects = this.newEffects(found);
+    const shrunk = await this.runner.shrink(
       found,
       found.failure!,
       async (each) =>
@@ -105,10 +143,7 @@ export class ScheduleTriage<S> {
         (await this.sequentialCause(each)) === undefined,
     );
     const isUsable = shrunk.failure.schedule !== undefined && this.newEffects(shrunk).length > 0;
-    const waive = (effect: string, name: string): void => {
-      if (waiver && effects.includes(effect)) distinct.waivers!.addWindow(waiver, name);
-    };
-    await this.recordRace(isUsable ? shrunk : found, stepCountOf(found.failure!), waive);
+    return isUsable ? shrunk : found;
   }
 
   /** A hang that was found with little patience may be a call that is only slow. */
@@ -141,17 +176,35 @@ export class ScheduleTriage<S> {
     foundSteps: number,
     onWindow: (effect: string, name: string) => void,
   ): Promise<void> {
+    const bugByExample = new Map<RunResult<S>, ReplayFailure>();
+    for (const { effect, name, sightings, example } of await this.racesOf(shrunk)) {
+      let bug = this.bugByWindow.get(name) ?? this.bugAt(sightings) ?? bugByExample.get(example);
+      if (bug === undefined) {
+        const { seed, decisions } = example.schedule;
+        const detailed = example === shrunk ? shrunk : await this.follow(seed, decisions, true);
+        const { failure } = this.effectsOf(detailed).includes(effect) ? detailed : example;
+        bug = { ...this.saved(failure!, foundSteps), symptoms: [name] };
+        onWindow(effect, name);
+      }
+      if (![...bugByExample.values()].includes(bug)) this.distinct.add(bug);
+      bugByExample.set(example, bug);
+      this.bugByWindow.set(name, bug);
+      for (const sighting of sightings) this.bugBySighting.set(sighting, bug);
+    }
+    await this.distinct.shrinkNew(async (failure) => failure);
+  }
+
+  /** Traces each new effect of a shrunk schedule to its window. */
+  private async racesOf(shrunk: RunResult<S>): Promise<Race<S>[]> {
     const { seed, decisions } = shrunk.schedule;
     const disturbance = decisiveOf(shrunk.run!.disturbances)!;
     const action = this.runner.context.policy.actionOf(disturbance.call.label);
-    const follow = (each: readonly Decision[], isDetailed = false): Promise<RunResult<S>> =>
-      this.runner.run(new ReplayScheduler(each), seed, { ...this.runOptions, isDetailed });
+    const follow = this.follow.bind(this, seed);
     const isSlow = shrunk.failure!.kind === 'no-answer' && this.runOptions.patienceMs === undefined;
     const isFixed = isSlow || this.runner.driver.isStopped || this.settings.schedules !== undefined;
     const interruptions = isFixed ? [] : await interruptEverywhere(decisions, disturbance, follow);
     const middle = interruptions.findIndex(({ held }) => held.place === disturbance.held!.place);
-    const bugByExample = new Map<RunResult<S>, ReplayFailure>();
-    for (const effect of this.newEffects(shrunk)) {
+    return this.newEffects(shrunk).map((effect) => {
       const shows = (result: RunResult<S>): boolean => this.effectsOf(result).includes(effect);
       const window = windowAround(interruptions, middle, ({ result }) => shows(result));
       const place =
@@ -168,20 +221,17 @@ export class ScheduleTriage<S> {
         .map(({ result }) => result)
         .filter(shows)
         .reduce((a, b) => (this.effectsOf(b).length < this.effectsOf(a).length ? b : a), shrunk);
-      let bug = this.bugByWindow.get(name) ?? this.bugAt(sightings) ?? bugByExample.get(example);
-      if (bug === undefined) {
-        const detailed =
-          example === shrunk ? shrunk : await follow(example.schedule.decisions, true);
-        const { failure } = shows(detailed) ? detailed : example;
-        bug = { ...this.saved(failure!, foundSteps), symptoms: [name] };
-        onWindow(effect, name);
-      }
-      if (![...bugByExample.values()].includes(bug)) this.distinct.add(bug);
-      bugByExample.set(example, bug);
-      this.bugByWindow.set(name, bug);
-      for (const sighting of sightings) this.bugBySighting.set(sighting, bug);
-    }
-    await this.distinct.shrinkNew(async (failure) => failure);
+      return { effect, name, sightings, example };
+    });
+  }
+
+  private follow(
+    seed: number,
+    decisions: readonly Decision[],
+    isDetailed = false,
+  ): Promise<RunResult<S>> {
+    const options = { ...this.runOptions, isDetailed };
+    return this.runner.run(new ReplayScheduler(decisions), seed, options);
   }
 
   private saved({ failing: _, ...failure }: ReplayFailure, foundSteps?: number): ReplayFailure {

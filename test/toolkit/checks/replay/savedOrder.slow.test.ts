@@ -82,7 +82,7 @@ const racingDrain: Subject = (tree, position) =>
   defineRunningBinding<Drain & { store: DrainStore }>({
     ...modelOf(tree, 'Drain'),
     deterministic: true,
-    overlap: { except: [], caller: 'r' },
+    overlap: { except: [] },
     start({ Regions }, _initial, runtime) {
       const state: Drain = { regions: [...(Regions as Set<string>)], down: new Set() };
       const store = runtime.interleave<DrainStore>({
