@@ -1,5 +1,4 @@
 /** What the search learns about the code while it runs. A declaration always wins over this. */
-import { Replacements } from './replacements.ts';
 
 /** How an action has behaved in calls that ran alone. */
 export interface Traits {
@@ -44,7 +43,6 @@ export class Observations {
   skipsResults = false;
   /** The code has opened a real socket, and the binding does not say whether calls may overlap. */
   hasUndeclaredSocket = false;
-  readonly replacements: Replacements = new Replacements();
   /** The variables that a call changes outside its store calls. A fault may leave them behind. */
   readonly memoryColumns: Set<number> = new Set();
   /** Whether two calls were ever paused at once, and whether one had to wait for a paused one. */

@@ -2,12 +2,16 @@
  * Finds the actions that replace the instance of the code, as `s.service = new Service(s.store)`
  * does. An open call would go on in the old instance, which no real restart allows.
  *
- * Such an action is left out of all races, so the test is narrow. The file that defines the
- * binding must overwrite or remove an object that `start` returned in a field, or in a collection
- * in a field. That object must have an async method, in which a call could be open.
+ * The file that defines the binding must overwrite or remove an object that `start` returned in a
+ * field, or in a collection in a field. That object must have an async method, in which a call could
+ * be open.
+ *
+ * A restart is left out of all races. But the code under test may be written in that file too, and
+ * may replace a cache or a connection. Where the stacks allow that reading, the action is raced with
+ * a doubt (`doubts.ts`).
  */
 import { types } from 'node:util';
-import { captureSite, placesOf } from '../../../base/runtime/callSites.ts';
+import { captureSite, placesOf, type CallSite } from '../../../base/runtime/callSites.ts';
 import { thread } from '../../../base/runtime/storeHost.ts';
 import { filesLoadedFor } from '../../../base/userCode/loadModule.ts';
 
@@ -15,18 +19,44 @@ type Accessor = (...args: never[]) => unknown;
 
 export class Replacements {
   readonly #actions = new Set<string>();
+  /** Those that leave the replacement to another function, or to a method of its owner. */
+  readonly #indirectActions = new Set<string>();
+  /** The actions in which the binding's file calls a store, as only the code under test would. */
+  readonly #storeCallers = new Set<string>();
+  #hasStoreCall = false;
 
-  has(action: string): boolean {
-    return this.#actions.has(action);
+  constructor(private readonly binding: object) {}
+
+  /** Undefined if the action replaces nothing. */
+  readingOf(action: string): 'restart' | 'restart or code' | undefined {
+    if (!this.#actions.has(action)) return undefined;
+    const isCodeElsewhere = this.#hasStoreCall && this.#storeCallers.size === 0;
+    const isOnlyReplacing = !this.#indirectActions.has(action) && !this.#storeCallers.has(action);
+    return isCodeElsewhere || isOnlyReplacing ? 'restart' : 'restart or code';
+  }
+
+  noteStoreCall(action: string, site: CallSite): void {
+    // Reading a stack is slow, and most bindings replace nothing.
+    if (this.#actions.size === 0) return;
+    this.#hasStoreCall = true;
+    if (this.isBindingFile(placesOf(site)[0]?.file)) this.#storeCallers.add(action);
+  }
+
+  /** A binding may be a plain object, which only the module that exports it gives away. */
+  private isBindingFile(file: string | undefined): boolean {
+    if (file === undefined) return false;
+    return thread.bindingFiles?.has(file) === true || file === filesLoadedFor(this.binding)[0];
   }
 
   /** Intercepts the replacement of the instances in what `start` has returned. */
-  watch(binding: object, subject: unknown, runningAction: () => string | undefined): void {
-    const onReplacement = (accessor: Accessor): void => {
+  watch(subject: unknown, runningAction: () => string | undefined): void {
+    const onReplacement: OnReplacement = (owner, accessor) => {
       const action = runningAction();
-      const [place] = placesOf(captureSite(accessor));
-      if (action === undefined || place === undefined) return;
-      if (isBindingFile(place.file, binding)) this.#actions.add(action);
+      const [place, caller] = placesOf(captureSite(accessor));
+      if (action === undefined || !this.isBindingFile(place?.file)) return;
+      this.#actions.add(action);
+      if (this.isBindingFile(caller?.file) || hasAsyncMethod(owner))
+        this.#indirectActions.add(action);
     };
     if (!isCollection(subject)) return;
     const collections = [subject, ...dataFieldsOf(subject).values()].filter(isCollection);
@@ -37,18 +67,14 @@ export class Replacements {
   }
 }
 
-/** A binding may be a plain object, which only the module that exports it gives away. */
-const isBindingFile = (file: string, binding: object): boolean =>
-  thread.bindingFiles?.has(file) === true || file === filesLoadedFor(binding)[0];
-
-type OnReplacement = (accessor: Accessor) => void;
+type OnReplacement = (owner: object, accessor: Accessor) => void;
 
 function watchFields(owner: object, onReplacement: OnReplacement): void {
   for (const [key, initial] of dataFieldsOf(owner)) {
     if (!hasAsyncMethod(initial)) continue;
     let value = initial;
     const set = (next: unknown): void => {
-      if (next !== value) onReplacement(set);
+      if (next !== value) onReplacement(owner, set);
       value = next;
     };
     Object.defineProperty(owner, key, { get: () => value, set });
@@ -61,7 +87,7 @@ function watchEntries(map: Map<unknown, unknown>, onReplacement: OnReplacement):
   for (const name of ['set', 'delete'] as const) {
     const original: Accessor = map[name].bind(map);
     const method = (...args: unknown[]): unknown => {
-      if (keys.has(args[0])) onReplacement(method);
+      if (keys.has(args[0])) onReplacement(map, method);
       return Reflect.apply(original, map, args);
     };
     Object.defineProperty(map, name, { value: method, configurable: true });
