@@ -108,14 +108,16 @@ export const storeGaps = {
   'excused-difference': {
     class: 'blocking',
     meaning:
-      'A schedule matched a sequential run only with a list in another order, or with other equal ids.',
+      'A schedule matched a sequential run only with a list in another order, or with ids that are no mere renaming.',
     why: 'If the order matters, as in a queue, or the ids name one kind of thing, this is a race.',
     next: 'If the equal ids name one kind of thing, correct the race. Otherwise, observe the rows of each kind as a Set of their own, or accept this gap in `gaps.accept` of bisim.config.ts.',
     details:
       'The order of a table, a Map or a Set is never compared. Neither is that of a query ' +
       'without ORDER BY, or one that differs between two sequential runs of the same calls. ' +
       'Equal ids are this gap in a field that holds equal numbers in sequential runs too, and ' +
-      'at two places such as `users.ann.id` and `users.bob.id`. Elsewhere they are a violation.',
+      'at two places such as `users.ann.id` and `users.bob.id`. Elsewhere they are a violation. ' +
+      'It is also reported if two fields that one sequence serves share an id, if a reference ' +
+      'names another row, and if a number that only rises in sequential runs is lower.',
   },
   'unobserved-store': {
     class: 'blocking',

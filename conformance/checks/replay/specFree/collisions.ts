@@ -3,7 +3,10 @@
  * The data do not say whether such places hold one kind of thing, so this is only a doubt.
  *
  * A number is compared with those in fields of the same name, and a text such as `u-2` with all texts.
+ * Whatever their names and tables, two fields are also compared if sequential runs show that one
+ * sequence serves both.
  */
+import type { FieldHistory } from './fieldHistory.ts';
 import { placeName, type DataSample, type Likeness, type Pair } from './likeness.ts';
 import { occurrencesIn, type Occurrence } from './occurrences.ts';
 
@@ -19,19 +22,26 @@ interface Column {
 /** Returns the names of those `renamed` places that have taken the id of another place. */
 export function collidingPlaces(
   likeness: Likeness,
+  history: FieldHistory,
   pairs: readonly Pair[],
   renamed: ReadonlySet<string>,
 ): string[] {
   if (renamed.size === 0) return [];
   const states = pairs.filter(([place]) => place === '');
   const results = pairs.filter(([place]) => place !== '');
-  return [states, results]
-    .flatMap((each) => comparableColumns(likeness, each))
-    .filter((columns) => !isPermuted(columns))
-    .flatMap((columns) =>
-      columns.filter((a) => renamed.has(a.name) && columns.some((b) => collide(a, b))),
-    )
-    .map(({ name }) => name);
+  return [states, results].flatMap((each) => {
+    const groups = comparableColumns(likeness, each);
+    const columns = groups.flat();
+    const isColliding = (a: Column): boolean => {
+      const namesakes = groups.find((group) => group.includes(a))!;
+      const rivals = columns.filter((b) => history.shareSequence(a.name, b.name));
+      return (
+        (!isPermuted(namesakes) && namesakes.some((b) => mayBeOneTable(a, b) && collide(a, b))) ||
+        (!isPermuted([a, ...rivals]) && rivals.some((b) => collide(a, b)))
+      );
+    };
+    return columns.filter((a) => renamed.has(a.name) && isColliding(a)).map(({ name }) => name);
+  });
 }
 
 function comparableColumns(likeness: Likeness, pairs: readonly Pair[]): Column[][] {
@@ -73,9 +83,11 @@ function isPermuted(columns: readonly Column[]): boolean {
   return valuesOf('ours') === valuesOf('theirs');
 }
 
-/** Two tables have a sequence each, which skips ids, so theirs are often equal by chance. */
+/** Two tables may have a sequence each, which skips ids, so theirs are often equal by chance. */
+const mayBeOneTable = (a: Column, b: Column): boolean =>
+  a.table === undefined || b.table === undefined || a.table === b.table;
+
 function collide(a: Column, b: Column): boolean {
-  if (a.table !== undefined && b.table !== undefined && a.table !== b.table) return false;
   const share = (side: 'ours' | 'theirs'): boolean => [...a[side]].some((id) => b[side].has(id));
   return a !== b && share('ours') && !share('theirs');
 }

@@ -1,5 +1,6 @@
 /** Reports the places at which schedules differed from the sequential runs that they were matched with. */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
+import type { Difference } from './likeness.ts';
 
 const placesShownMax = 8;
 
@@ -11,8 +12,17 @@ export function toleranceGaps(tolerated: ReadonlySet<string>): Gap[] {
   return [gap('generated-values', text)];
 }
 
-export function orderGaps(reordered: ReadonlySet<string>): Gap[] {
-  const names = [...reordered].sort();
+export function doubtGaps(doubts: readonly Difference[]): Gap[] {
+  const namesOf = (kind: Difference['kind']): string[] =>
+    doubts.flatMap((each) => (each.kind === kind ? each.place : [])).sort();
+  return [
+    ...orderGaps(namesOf('order')),
+    ...namesOf('repeats').map(repeatGap),
+    ...namesOf('reference').map(referenceGap),
+  ];
+}
+
+function orderGaps(names: readonly string[]): Gap[] {
   const list = names.map((name) => `'${name}'`).join(', ');
   const next = `If the order means nothing, set \`overlap: { unordered: [${list}] }\` in the binding. Otherwise, set \`unordered: []\` to see the schedule.`;
   return names.map((name) => {
@@ -21,9 +31,14 @@ export function orderGaps(reordered: ReadonlySet<string>): Gap[] {
   });
 }
 
-export function repeatGaps(places: ReadonlySet<string>): Gap[] {
-  return [...places].sort().map((name) => {
-    const text = `after a schedule, other rows had equal ids in ${name} than after any sequential run with its results`;
-    return gap('excused-difference', text, { name });
-  });
+function repeatGap(name: string): Gap {
+  const text = `after a schedule, other rows had equal ids in ${name} than after any sequential run with its results`;
+  return gap('excused-difference', text, { name });
+}
+
+function referenceGap(name: string): Gap {
+  const text = `after a schedule, ${name} had the id of another row, or a lower number, than after any sequential run with its results`;
+  const next =
+    'If that value matters, correct the race. Otherwise, accept this gap in `gaps.accept` of bisim.config.ts.';
+  return gap('excused-difference', text, { name, next });
 }

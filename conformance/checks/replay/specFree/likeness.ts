@@ -31,8 +31,11 @@ export interface DataSample {
 
 export interface Difference {
   readonly place: string;
-  /** `repeats` means that other numbers are equal, in a field that may hold ids of several tables. */
-  readonly kind: 'value' | 'time' | 'order' | 'repeats';
+  /**
+   * `repeats` means that other numbers are equal, in a field that may hold ids of several tables.
+   * `reference` means that a number may name another row, or an older one.
+   */
+  readonly kind: 'value' | 'time' | 'order' | 'repeats' | 'reference';
   /** For the kind `time`: the parts of both values that were matched as times. */
   readonly times?: readonly string[];
 }
@@ -186,6 +189,16 @@ export class Likeness {
     return this.repeatingPlaces.has(name);
   }
 
+  /** Whether sequential runs have put only their arguments at the place with this name. */
+  holdsOnlyArguments(name: string): boolean {
+    return this.holdsArguments.get(name) === true;
+  }
+
+  /** Whether the numbers at the place with this name could be renamed as ids. */
+  mayHoldIds(name: string): boolean {
+    return idPlace.test(name) && !this.holdsOnlyArguments(name);
+  }
+
   isArgument(text: string): boolean {
     return this.argumentText.includes(JSON.stringify(text));
   }
@@ -287,7 +300,7 @@ export class Likeness {
           : renamed;
       const areIds = place.endsWith('.id') && !isText && /^\d+$/.test(p + q);
       const areGiven = [p, q].every((id) => this.argumentNumbers.has(id));
-      if (areGiven && this.holdsArguments.get(placeName(place)) === true) return undefined;
+      if (areGiven && this.holdsOnlyArguments(placeName(place))) return undefined;
       if (areIds || (isId(x, p, a) && isId(y, q, b)))
         return isSeeded && areIds ? undefined : renamed;
       const differenceMs = timeOf(place, p, a.run) - timeOf(place, q, b.run);

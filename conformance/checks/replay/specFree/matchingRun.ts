@@ -7,8 +7,8 @@
  */
 import type { ScheduledCall } from '../schedules/callControl.ts';
 import type { SchedulePolicy } from '../schedules/policy.ts';
-import { all, type Difference, type Likeness, type Pair } from './likeness.ts';
-import { reviewDifferences, type Review } from './renaming.ts';
+import { all, type Difference, type Pair } from './likeness.ts';
+import { reviewDifferences, type Knowledge, type Review } from './renaming.ts';
 import type { SequenceNode, SequentialRuns } from './sequentialRuns.ts';
 import type { Segment, Transcript } from './transcript.ts';
 
@@ -33,12 +33,9 @@ export interface Match extends Review {
   readonly orders: readonly Order[];
 }
 
-export interface OrderContext {
+export interface OrderContext extends Knowledge {
   readonly runs: SequentialRuns;
-  readonly likeness: Likeness;
   readonly policy: Pick<SchedulePolicy<unknown>, 'actionOf' | 'isExpected' | 'mayBeStale'>;
-  /** The binding's `overlap.unordered`. */
-  readonly unordered: readonly string[] | undefined;
   /** Compares only the states, and whether each call threw or returned `false`. */
   readonly ignoresValues?: boolean;
   /** A match may have doubts. */
@@ -65,7 +62,7 @@ export class MatchingRunSearch {
     const segment = this.segments[earlier.length];
     if (segment === undefined) return { orders: earlier, tolerated: [], doubts: [] };
     const orders = this.ordersOf(segment).map((calls): Order => {
-      return { segment, from, calls, to: from.after(...calls.map(({ label }) => label)) };
+      return { segment, from, calls, to: nodeAfter(from, segment, calls) };
     });
     const isKnown = ({ to }: Order): number => Number(to.reply !== undefined);
     for (const order of orders.sort((a, b) => isKnown(b) - isKnown(a))) {
@@ -94,9 +91,9 @@ export class MatchingRunSearch {
     const observed = segment.state ? [to] : [];
     if (to.reply !== undefined && observed.every(({ state }) => state)) return to;
     let last = to;
-    for (const { calls, retries, state } of later) {
-      last = last.after(...[...calls, ...retries].map(({ label }) => label));
-      if (state) observed.push(last);
+    for (const each of later) {
+      last = nodeAfter(last, each, [...each.calls, ...each.retries]);
+      if (each.state) observed.push(last);
     }
     await this.context.runs.learn(last, observed);
     return last;
@@ -118,14 +115,14 @@ export class MatchingRunSearch {
     return incomplete.includes(call) || (isContended && this.context.policy.isExpected(call));
   }
 
-  /** Compares the replies of these orders together, and with them the state after the last one. */
+  /** Compares the replies of these orders together, and with them the latest state that was read. */
   private review(orders: readonly Order[], includesState = true): Review | undefined {
-    const { likeness, unordered, admitsDoubts } = this.context;
-    const { segment, to } = orders.at(-1)!;
+    const { likeness, admitsDoubts } = this.context;
     const pairs = orders.flatMap((order) => this.valuePairsOf(order));
-    if (includesState && segment.state !== undefined) pairs.push(['', segment.state, to.state!]);
+    const observed = orders.findLast(({ segment }) => segment.state !== undefined);
+    if (includesState && observed) pairs.push(['', observed.segment.state!, observed.to.state!]);
     const differences = all(pairs, (pair) => likeness.compare(...pair));
-    const review = differences && reviewDifferences(likeness, pairs, differences, unordered);
+    const review = differences && reviewDifferences(this.context, pairs, differences);
     return admitsDoubts === true || review?.doubts.length === 0 ? review : undefined;
   }
 
@@ -154,6 +151,10 @@ export class MatchingRunSearch {
       return (reply.data === false) === (expected.data === false) ? [] : undefined;
     return likeness.compare(policy.actionOf(call.label), reply, expected);
   }
+}
+
+function nodeAfter(from: SequenceNode, { startMs }: Segment, calls: Order['calls']): SequenceNode {
+  return calls.reduce((node, { label }) => node.child(label, startMs), from);
 }
 
 /** The orders in which no call precedes one that had ended before it began. */

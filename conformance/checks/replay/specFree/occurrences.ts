@@ -8,6 +8,8 @@ export interface Occurrence {
   readonly value: Leaf;
   /** The plain fields of the records around it, by place. */
   readonly fields: readonly (readonly [place: string, value: Leaf])[];
+  /** The record of which it is a field, or the data of which it is the key. */
+  readonly row: readonly [place: string, data: Data];
   /** Its index in each array around it, by the place of the array. */
   readonly indexes: readonly (readonly [place: string, index: number])[];
 }
@@ -20,8 +22,9 @@ export function occurrencesIn(
   data: Data,
   fields: Occurrence['fields'] = [],
   indexes: Occurrence['indexes'] = [],
+  row: Occurrence['row'] = [place, data],
 ): Occurrence[] {
-  if (isLeaf(data)) return [{ place, value: data, fields, indexes }];
+  if (isLeaf(data)) return [{ place, value: data, fields, row, indexes }];
   if (isList(data)) {
     return data.flatMap((part, i) => {
       const within = isCollection(data) ? indexes : [...indexes, [place, i] as const];
@@ -34,7 +37,9 @@ export function occurrencesIn(
   );
   const around = [...fields, ...own];
   return entries.flatMap(([key, part]) => [
-    ...(/\d/.test(key) ? occurrencesIn(`${place}[].id`, key, around, indexes) : []),
-    ...occurrencesIn(`${place}.${key}`, part, around, indexes),
+    ...(/\d/.test(key)
+      ? occurrencesIn(`${place}[].id`, key, around, indexes, [`${place}.${key}`, part])
+      : []),
+    ...occurrencesIn(`${place}.${key}`, part, around, indexes, [place, data]),
   ]);
 }

@@ -8,14 +8,24 @@
  * many ways.
  */
 import { collidingPlaces } from './collisions.ts';
+import type { FieldHistory } from './fieldHistory.ts';
 import { directionOf, placeName, uuids, withoutTimes } from './likeness.ts';
 import type { DataSample, Difference, Likeness, Pair } from './likeness.ts';
 import { occurrencesIn, type Occurrence } from './occurrences.ts';
+import { loweredPlaces, misdirectedPlaces } from './references.ts';
 
 export interface Review {
   readonly tolerated: readonly Difference[];
   /** The differences that are harmless in some programs, and a race in others. */
   readonly doubts: readonly Difference[];
+}
+
+/** What is known about the data before two runs are compared. */
+export interface Knowledge {
+  readonly likeness: Likeness;
+  readonly history: FieldHistory;
+  /** The binding's `overlap.unordered`. */
+  readonly unordered: readonly string[] | undefined;
 }
 
 interface Use {
@@ -28,12 +38,11 @@ interface Use {
 
 type Sides = readonly [ours: readonly Use[], theirs: readonly Use[]];
 
-/** Returns undefined if the runs are unlike. `unordered` is the binding's option of that name. */
+/** Returns undefined if the runs are unlike. */
 export function reviewDifferences(
-  likeness: Likeness,
+  { likeness, history, unordered }: Knowledge,
   pairs: readonly Pair[],
   differences: readonly Difference[],
-  unordered: readonly string[] | undefined,
 ): Review | undefined {
   if (differences.length === 0) return { tolerated: [], doubts: [] };
   const namesOf = (kind: Difference['kind']): string[] =>
@@ -61,7 +70,11 @@ export function reviewDifferences(
   const unlike = [...renamed].filter(
     (name) => !repeatAlike(select(mixed, ({ scope }) => scope === name)),
   );
-  const colliding = collidingPlaces(likeness, pairs, renamed);
+  const colliding = collidingPlaces(likeness, history, pairs, renamed);
+  const misplaced = [
+    ...misdirectedPlaces(likeness, history, pairs, renamed),
+    ...loweredPlaces(history, pairs, renamed),
+  ];
 
   // Rows that differ only in generated values show their order by where else those occur.
   const arrays = new Set(certain[0].flatMap(({ indexes }) => indexes.map(([name]) => name)));
@@ -77,7 +90,11 @@ export function reviewDifferences(
       ...at('time', [...new Set(namesOf('time'))]),
       ...at('order', reordered.filter(isFree)),
     ],
-    doubts: [...at('order', doubted), ...at('repeats', [...unlike, ...colliding])],
+    doubts: [
+      ...at('order', doubted),
+      ...at('repeats', [...unlike, ...colliding]),
+      ...at('reference', misplaced),
+    ],
   };
 }
 

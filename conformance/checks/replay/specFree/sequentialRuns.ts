@@ -15,21 +15,25 @@ export class SequenceNode {
   /** It has been run again, with its own seed and with another. */
   isConfirmed = false;
   step: RaceStep | undefined;
-  // oxlint-disable-next-line no-unused-private-class-members -- other instances read it
-  private readonly children = new Map<number, SequenceNode>();
+  private readonly children = new Map<string, SequenceNode>();
 
   constructor(
     readonly seed: number,
     readonly parent?: SequenceNode,
     readonly labels: readonly number[] = [],
+    /** The virtual time for which the last call waits, if it does. */
+    readonly startMs?: number,
   ) {}
 
   after(...labels: readonly number[]): SequenceNode {
-    return labels.reduce<SequenceNode>((node, label) => {
-      if (!node.children.has(label))
-        node.children.set(label, new SequenceNode(node.seed, node, [...node.labels, label]));
-      return node.children.get(label)!;
-    }, this);
+    return labels.reduce<SequenceNode>((node, label) => node.child(label), this);
+  }
+
+  child(label: number, startMs?: number): SequenceNode {
+    const key = `${label} ${startMs}`;
+    if (!this.children.has(key))
+      this.children.set(key, new SequenceNode(this.seed, this, [...this.labels, label], startMs));
+    return this.children.get(key)!;
   }
 
   /** The nodes from the root to this one. */
@@ -38,11 +42,12 @@ export class SequenceNode {
   }
 }
 
-/** Runs calls one after another, and reads the state after the given numbers of them. */
+/** Runs calls one after another. After the given numbers of them, it reads the state or waits. */
 export type RunSequence = (
   labels: readonly number[],
   seed: number,
   observedAfter: ReadonlySet<number>,
+  startTimesMs: ReadonlyMap<number, number>,
 ) => Promise<Transcript>;
 
 export class SequentialRuns {
@@ -86,7 +91,10 @@ export class SequentialRuns {
     seed: number,
   ): Promise<void> {
     const lengths = new Set(observed.map(({ labels }) => labels.length));
-    const transcript = await this.runSequence(last.labels, seed, lengths);
+    const startTimesMs = new Map<number, number>();
+    for (const { labels, startMs } of last.lineage)
+      if (startMs !== undefined) startTimesMs.set(labels.length - 1, startMs);
+    const transcript = await this.runSequence(last.labels, seed, lengths, startTimesMs);
     const hasOtherSeed = seed !== last.seed;
     this.count += 1;
     for (const [i, node] of last.lineage.entries()) {

@@ -31,6 +31,16 @@ export interface Segment {
   readonly retries: readonly ScheduledCall[];
   readonly stateBeforeRetries?: StoredState | undefined;
   readonly state?: StoredState | undefined;
+  /** The virtual time for which a sequential run must wait before these calls. */
+  readonly startMs?: number;
+}
+
+/** A call that has succeeded after the end of the schedule, once a virtual day had passed. */
+export interface LateCall {
+  readonly call: ScheduledCall;
+  /** The call that it repeats, or else itself. */
+  readonly first: ScheduledCall;
+  readonly atMs: number;
 }
 
 export class Transcript implements Provenance {
@@ -40,6 +50,7 @@ export class Transcript implements Provenance {
   requestsMs = 0;
   readonly ids: Set<string> = new Set();
   readonly segments: Segment[] = [];
+  readonly late: (LateCall & { readonly segment: Segment })[] = [];
   initial: StoredState | undefined;
   private readonly replies = new Map<ScheduledCall, Reply>();
   private readonly createdAt = performance.now();
@@ -61,28 +72,46 @@ export class Transcript implements Provenance {
   /** Describing requests is slow, and only the runs that teach dependencies need it. */
   add(segment: Segment, events: readonly RunEvent[], describesRequests: boolean): void {
     this.segments.push(segment);
-    for (const call of [...segment.calls, ...segment.retries]) {
-      const pauses = events.flatMap(({ call: caller, held }) =>
-        caller === call && held?.pause.kind === 'before' ? { ...held, ...held.pause } : [],
-      );
-      const ownIds = pauses.flatMap(({ storeCall }) => idsFrom(storeCall));
-      for (const id of ownIds) this.ids.add(id);
-      if (call.result === undefined || call.fault === 'crash') continue;
-      const threw = 'error' in call.result;
-      const data = replyDataOf(call);
-      this.replies.set(call, {
-        run: this,
-        data,
-        threw,
-        isId: typeof data !== 'object' && ownIds.includes(String(data)),
-        unorderedCounts: unorderedCountsOf(pauses.map(({ storeCall }) => storeCall)),
-        steps: pauses.map(({ storeCall, statement }) => `${storeCall.method} ${statement}`),
-        requests: describesRequests ? pauses.map(({ storeCall }) => requestOf(storeCall)) : [],
-        results: describesRequests ? pauses.map(({ storeCall }) => resultOf(storeCall)) : [],
-      });
-    }
+    for (const call of [...segment.calls, ...segment.retries])
+      this.addReply(call, this, events, describesRequests);
     const sleptMs = this.calls.reduce((sum, call) => sum + call.sleptMs, 0);
     this.slackMs = performance.now() - this.createdAt + sleptMs + this.requestsMs;
+  }
+
+  addLate(late: LateCall, state: StoredState, events: readonly RunEvent[]): void {
+    const { call, atMs } = late;
+    const { startedAtMs, virtualStartMs, ids } = this;
+    // A call that has waited may have read the clock before, or after.
+    const run = { startedAtMs, virtualStartMs, ids, slackMs: this.slackMs + atMs - call.beganAtMs };
+    const calls = { calls: [call], incomplete: [], retries: [] };
+    this.late.push({ ...late, segment: { ...calls, state: { ...state, run }, startMs: atMs } });
+    this.addReply(call, run, events, false);
+  }
+
+  private addReply(
+    call: ScheduledCall,
+    run: Provenance,
+    events: readonly RunEvent[],
+    describesRequests: boolean,
+  ): void {
+    const pauses = events.flatMap(({ call: caller, held }) =>
+      caller === call && held?.pause.kind === 'before' ? { ...held, ...held.pause } : [],
+    );
+    const ownIds = pauses.flatMap(({ storeCall }) => idsFrom(storeCall));
+    for (const id of ownIds) this.ids.add(id);
+    if (call.result === undefined || call.fault === 'crash') return;
+    const threw = 'error' in call.result;
+    const data = replyDataOf(call);
+    this.replies.set(call, {
+      run,
+      data,
+      threw,
+      isId: typeof data !== 'object' && ownIds.includes(String(data)),
+      unorderedCounts: unorderedCountsOf(pauses.map(({ storeCall }) => storeCall)),
+      steps: pauses.map(({ storeCall, statement }) => `${storeCall.method} ${statement}`),
+      requests: describesRequests ? pauses.map(({ storeCall }) => requestOf(storeCall)) : [],
+      results: describesRequests ? pauses.map(({ storeCall }) => resultOf(storeCall)) : [],
+    });
   }
 }
 

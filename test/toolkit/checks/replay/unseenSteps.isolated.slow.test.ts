@@ -181,6 +181,44 @@ describe('after a fault', () => {
     expect(failure!.summary).toContain('Add no longer reaches the store');
   });
 
+  describe('a call that succeeds a day later', () => {
+    type Call = (db: Table) => Promise<unknown>;
+    const add: Call = (db) => db.add().then(() => ({ at: new Date() }));
+    const refuse: Call = async () => 500;
+    const readAndRefuse: Call = (db) =>
+      db.get().then(
+        () => 500,
+        () => 500,
+      );
+    /** For a minute after a fault, calls do `meanwhile`. From then on, they do `later`. */
+    const recovering = (meanwhile: Call, later: Call) => (db: Table) => {
+      let blockedUntil: number | undefined;
+      return () => {
+        if (blockedUntil !== undefined) return (Date.now() < blockedUntil ? meanwhile : later)(db);
+        return add(db).catch(() => {
+          blockedUntil = Date.now() + 60_000;
+          return 500;
+        });
+      };
+    };
+
+    describe.each([
+      ['without its store', refuse],
+      ['after a read', readAndRefuse],
+    ])('and was refused %s', (_, meanwhile) => {
+      it.each<[string, Call, string]>([
+        ['its usual result', add, 'ok'],
+        ['another result', (db) => db.add().then(() => ({ at: null })), 'unknown'],
+        ['another effect', (db) => db.add().then(() => add(db)), 'unknown'],
+      ])('with %s', async (_, later, verdict) => {
+        const options = { ...declared, replay: { steps: 60 } };
+        const { outcome } = await check(table, recovering(meanwhile, later), options);
+        expect(outcome[0]).toBe(verdict);
+        expect(outcome.includes('undeclared-fault')).toBe(verdict === 'unknown');
+      });
+    });
+  });
+
   it(
     'a result can be declared for faults alone, and a lock left in the store blocks',
     { tags: 'full' },
