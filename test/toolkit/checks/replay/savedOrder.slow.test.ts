@@ -223,8 +223,7 @@ describe.each([
       const tree = new SourceTree(files);
       const file = withOrder(tree, await saveFailure(tree, subject(tree, 0)), 'former');
       const binding = { ...subject(tree, position), waivers: { [file]: 'a known bug' } };
-      // A longer search finds the lost update with three calls too, which needs a waiver of its own.
-      return (await replayBinding(binding, { checker: 'engine', steps: 500, gaps: {} })).report;
+      return (await replayBinding(binding, { checker: 'engine', gaps: {} })).report;
     }
 
     it('excuses its bug', async () => {
