@@ -10,9 +10,6 @@ const startup = {
   release: onTerminationSignal(() => abortController.abort()),
 };
 const entry = preferBundle(new URL('ui/commands/runCommandLine.js', import.meta.url));
-const { runCommandLine, exitDespiteStoppedClients } = (await import(
-  entry.href
-)) as typeof commandLine;
+const { runCommandLine } = (await import(entry.href)) as typeof commandLine;
 await runCommandLine(process.argv.slice(2), startup);
 startup.release();
-exitDespiteStoppedClients();

@@ -189,8 +189,7 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
       // The timers of an import that has failed are still running.
       code.isDeclared ||= code.error !== undefined;
       code.isLoading = false;
-      if (code.isDeclared) thread.hasGuardedImport = true;
-      else this.#trackedImports -= 1;
+      if (!code.isDeclared) this.#trackedImports -= 1;
       // Tracking contexts slows down every promise of the thread.
       if (this.#trackedImports === 0) this.#imports.disable();
       this.#unwatchIfIdle();

@@ -17,7 +17,7 @@ export function refuseExits(): void {
 /** How long a pass waits for the timers that the user's modules have left in this thread. */
 const timersWaitMs = 2_000;
 
-/** The process would wait for these timers anyway, and one of them may still throw. */
+/** One of these timers may still throw. */
 export async function pendingTimers(signal: AbortSignal): Promise<void> {
   if (signal.aborted || !process.getActiveResourcesInfo().includes('Timeout')) return;
   const limit = new AbortController();
@@ -28,8 +28,12 @@ export async function pendingTimers(signal: AbortSignal): Promise<void> {
   realTimers.clearTimeout(timer);
 }
 
-/** The user's modules may keep the process alive after the report. It ends at their first error. */
+/** How long a binding's `close` gets, once the command has ended. */
+const closeGraceMs = 1_000;
+
+/** The user's modules may keep the process alive after the report, but only briefly, and until their first error. */
 export function endProcess(earlierError: Error | undefined): void {
+  realTimers.setTimeout(flushThenExit, closeGraceMs).unref();
   let { exitCode } = process;
   // They may also set an exit code of their own, as in a handler of `beforeExit`.
   process.on('exit', () => (process.exitCode = exitCode));
@@ -47,6 +51,6 @@ export function endProcess(earlierError: Error | undefined): void {
   if (earlierError !== undefined) fail(earlierError);
 }
 
-export function flushThenExit(): void {
+function flushThenExit(): void {
   process.stdout.write('', () => process.stderr.write('', () => exitProcess()));
 }

@@ -13,14 +13,12 @@ import {
   type StricliIntegration,
   type StricliProcess,
 } from '@stricli/core';
-import { thread } from '../../base/runtime/storeHost.ts';
 import { markBindingsAsIdle } from '../../base/runtime/storeScopes.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
 import { lastLine } from '../../report/text/outcomeText.ts';
 import { usesColour } from '../../report/text/progress.ts';
 import type { CliContext, Startup } from './command.ts';
 import { flagName } from './flagName.ts';
-import { flushThenExit } from './processEnd.ts';
 import { subcommandsFor } from './subcommands.ts';
 
 /** Flags that are suggested for a word of similar meaning, and not only for one of similar spelling. */
@@ -108,15 +106,6 @@ const helpFlag = (
     this.process.stdout.write(formatHelp(programHelp, result, extent));
   },
 });
-
-/** How long a binding's `close` gets, once the command has ended. */
-const closeGraceMs = 1_000;
-
-/** Call this when the process has run its command. */
-export function exitDespiteStoppedClients(): void {
-  if (thread.hasGuardedImport !== true) return;
-  setTimeout(flushThenExit, closeGraceMs).unref();
-}
 
 export async function runCommandLine(args: readonly string[], startup?: Startup): Promise<void> {
   markBindingsAsIdle();
