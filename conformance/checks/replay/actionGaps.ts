@@ -7,6 +7,7 @@ import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { replayGaps } from '../../base/verdict/gaps/replay.ts';
 import { neverEnabledMessage } from '../../results/replay/neverEnabled.ts';
+import { offeredActions } from './distinct/behindFailures.ts';
 import { longerRunAdvice } from './longerRunAdvice.ts';
 import type { Comparison } from './replay.ts';
 import type { ReplaySettings, Shard } from './shards/shard.ts';
@@ -20,7 +21,8 @@ export interface ActionCount {
   readonly edges?: number;
 }
 
-type Run = Pick<Comparison, 'binding' | 'gaps' | 'waivers'>;
+type Run = Pick<Comparison, 'binding' | 'gaps' | 'waivers' | 'coverage'> &
+  Partial<Pick<Comparison, 'target'>>;
 
 interface Extent {
   readonly settings: ReplaySettings;
@@ -56,6 +58,12 @@ const coversGraph = ({ settings, shard }: Extent): boolean =>
 const waivedActions = (run: Run): (string | undefined)[] =>
   appliedWaivers(run).flatMap(({ isRace, action }) => (isRace ? [] : [action]));
 
+function isBehindKnownBug(name: string, run: Run): boolean {
+  const waived = waivedActions(run);
+  if (waived.length === 0) return false;
+  return waived.includes(name) || !offeredActions(run.target!.graph!, run.coverage!).has(name);
+}
+
 function neverTakenGaps(name: string, run: Run, extent: Extent): Gap[] {
   // A binding without a spec has already said why.
   if (run.gaps.some((each) => each.id === 'untaken-action' && each.name === name)) return [];
@@ -67,7 +75,7 @@ function neverTakenGaps(name: string, run: Run, extent: Extent): Gap[] {
       : `${name}: never taken by the code${refines ? ', which `refines` permits' : ''}`;
   const waived = waivedActions(run);
   const visitsOnlyStates = mode !== 'edges' && coverage === 'state';
-  if (coversGraph(extent) && !visitsOnlyStates && waived.length === 0)
+  if (coversGraph(extent) && !visitsOnlyStates && !isBehindKnownBug(name, run))
     return [gap('untaken-action', text, { name, next: neverTakenAdvice(run) })];
   const advice = longerRunAdvice[mode] ?? {
     next: waived.length > 0 ? 'Correct the known bugs.' : 'Replay without --shard and --coverage.',

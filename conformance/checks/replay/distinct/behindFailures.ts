@@ -88,6 +88,26 @@ function gapsBehind(
   return gaps;
 }
 
+function reachedStates(graph: StateGraph, coverage: EdgeCoverage): Set<number> {
+  const reached = new Set(graph.initial);
+  for (let node = 0; node < graph.edgeOffset.length - 1; node += 1) {
+    for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1)
+      if (coverage.has(edge)) reached.add(node).add(graph.edgeTarget[edge]!);
+  }
+  return reached;
+}
+
+const labelsFrom = (graph: StateGraph, nodes: readonly number[]): number[] =>
+  nodes.flatMap((node) => [
+    ...graph.edgeLabel.subarray(graph.edgeOffset[node], graph.edgeOffset[node + 1]),
+  ]);
+
+/** The actions that the model enables in a state that the code has reached. */
+export function offeredActions(graph: StateGraph, coverage: EdgeCoverage): Set<string> {
+  const labels = labelsFrom(graph, [...reachedStates(graph, coverage)]);
+  return new Set(labels.map((label) => graph.labels[label]!.action));
+}
+
 /** The states that the binding's actions reach in the model, and no step of the code has touched. */
 function unreachedStates(
   graph: StateGraph,
@@ -96,19 +116,15 @@ function unreachedStates(
 ): Gap[] {
   const isIgnored = ignoredLabels(graph, ignored);
   const reachable = new Set(graph.initial);
-  const reached = new Set(graph.initial);
   for (const node of reachable) {
     for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1) {
       if (isIgnored[graph.edgeLabel[edge]!] === 0) reachable.add(graph.edgeTarget[edge]!);
-      if (coverage.has(edge)) reached.add(node).add(graph.edgeTarget[edge]!);
     }
   }
+  const reached = reachedStates(graph, coverage);
   const unreached = [...reachable].filter((node) => !reached.has(node));
   if (unreached.length === 0) return [];
-  const actions = unreached
-    .flatMap((node) => [
-      ...graph.edgeLabel.subarray(graph.edgeOffset[node], graph.edgeOffset[node + 1]),
-    ])
+  const actions = labelsFrom(graph, unreached)
     .filter((label) => isIgnored[label] === 0)
     .map((label) => graph.labels[label]!.action);
   const states = `${formatInteger(unreached.length)} of ${counted(reachable.size, 'state')}`;

@@ -249,6 +249,23 @@ describe.each([
   },
 );
 
+describe('a known bug of code that refines its spec', () => {
+  const refining = (actions: Record<string, Action>) => ({ ...running(actions), refines: true });
+  const untaken = async (actions: Record<string, Action>) => {
+    const waivers = await waiversOf(refining(actions));
+    const { gaps } = await check({ ...refining(actions), waivers });
+    return gaps!.filter(({ id }) => id === 'untaken-action').map(({ name }) => name);
+  };
+
+  it('does not excuse another action that the code always refuses', async () => {
+    expect(await untaken({ Sell: sell(losesStock), Light: () => undefined })).toEqual(['Light']);
+  });
+
+  it('excuses an action that only the states behind it enable', async () => {
+    expect(await untaken({ Toggle: (state) => ({ ...state, sold: 3 }) })).toEqual([]);
+  });
+});
+
 describe('a known race', () => {
   type Store = { data: Record<string, number> };
   const bind = (racyKeys: readonly string[]) => {
