@@ -8,6 +8,7 @@
  * Invariant: a program can name its participants, but cannot pass by stating its own limit.
  */
 import { UsageError } from '../../base/errors/usageError.ts';
+import { shellWord } from '../../base/text/shellWord.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { Values } from '../../project/recording/recording.ts';
 import type { Cfg } from '../../tla/spec/cfg.ts';
@@ -54,11 +55,8 @@ export function settleConstants(model: LoadedModel, run: string, header: Values)
   return { values: header, notes, gaps, conflict };
 }
 
-function flagFor(name: string, value: TlaValue): string {
-  const assignment = `${name}=${canonicalText(value)}`;
-  if (/^[\w=-]+$/.test(assignment)) return `--constant ${assignment}`;
-  return `--constant '${assignment.replaceAll("'", "'\\''")}'`;
-}
+const flagFor = (name: string, value: TlaValue): string =>
+  `--constant ${shellWord(`${name}=${canonicalText(value)}`)}`;
 
 /** The constants that the cfg gives as plain values. */
 function literalsOf({ constants }: Cfg, table: ValueTable): Values {
