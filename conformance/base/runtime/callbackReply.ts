@@ -7,7 +7,8 @@
  * an error. A callback is therefore a reply only if all of these are seen:
  *
  * - The code ignores the promise that the wrapper returns, so the callback is its only source of news.
- * - The method has returned, and not with a promise. An updater runs before the method's work ends.
+ * - The method returns no promise. An updater runs before the method's work ends.
+ * - The method has returned, or else the first callback that it called so early gave it no value.
  * - The store passes it an error, `null` or nothing first.
  * - It gets a value after that, or else it is called once and not by another method, as a listener is.
  */
@@ -67,6 +68,8 @@ export class CallbackReply {
   /** The replies that wait for the second pause. Undefined once that has ended. */
   #held: (() => unknown)[] | undefined = [];
   #fault: Error | undefined;
+  /** Its callback has run at once, in order to show whether it is an updater. */
+  isTrial = false;
 
   constructor(
     private readonly method: string,
@@ -80,6 +83,7 @@ export class CallbackReply {
 
   /** Whether a fault would reach the code. */
   get canFail(): boolean {
+    if (this.isTrial) return false;
     if (this.isAwaited || this.isErrorFirst) return true;
     return this.hasPromise && this.uses.get(this.method) !== 'other';
   }
@@ -108,9 +112,14 @@ export class CallbackReply {
     const isFirst = this.values === undefined;
     this.values ??= values;
     const isErrorFirst = callback === this.callback && this.#startsWithError(values);
-    const mayBeUpdater = this.hasPromise || !this.hasReturned;
-    const mayBeListener = values.length < 2 && (!isFirst || runningMethodCount > 0);
-    const isReply = this.#learn(isErrorFirst, isErrorFirst && !mayBeUpdater && !mayBeListener);
+    const isByOtherMethod = this.hasReturned && runningMethodCount > 0;
+    const mayBeListener = values.length < 2 && (!isFirst || isByOtherMethod);
+    const mayBeReply = isErrorFirst && !this.hasPromise && !mayBeListener;
+    if (mayBeReply && !this.hasReturned && !this.uses.has(this.method)) {
+      this.isTrial = true;
+      return false;
+    }
+    const isReply = this.#learn(isErrorFirst, mayBeReply);
     if (isFirst) this.onCalled?.(isReply);
     // Later calls, as for each row of a query, must not overtake the first.
     if (!isReply && !this.#held?.length) return false;
@@ -118,6 +127,11 @@ export class CallbackReply {
     if (this.#held === undefined) send();
     else this.#held.push(send);
     return true;
+  }
+
+  /** A callback that `take` left to the store has returned. Only an updater gives it a value. */
+  noteReturn(givesValue: boolean): void {
+    if (this.isTrial) this.#learn(true, !givesValue);
   }
 
   /** Gives the store time to reply. A store in memory that needs more sets a timer, which is a step. */

@@ -54,6 +54,7 @@ const { setImmediate: realImmediate } = globalThis;
 
 describe.each<[string, (row: Row) => Table, boolean?]>([
   ['in the next tick', (row) => table(row, nextTick)],
+  ['at once', (row) => table(row, (reply) => reply())],
   ['without arguments', (row) => table(row, nextTick, [])],
   ['after a timer', (row) => table(row, (reply) => void setTimeout(reply, 1))],
   ['in real time', (row) => table(row, (reply) => void realImmediate(reply)), true],
@@ -73,11 +74,8 @@ describe.each<[string, (row: Row) => Table, boolean?]>([
   });
 });
 
-describe.each<[string, Defer]>([
-  ['at once', (reply) => reply()],
-  ['and returns a promise', async (reply) => Promise.resolve().then(reply)],
-])('a store that calls back %s, as it would call an updater,', (_, defer) => {
-  const connect = (row: Row) => table(row, defer);
+describe('a store that calls back and returns a promise, as it would with an updater,', () => {
+  const connect = (row: Row) => table(row, async (reply) => Promise.resolve().then(reply));
 
   it('lets correct code pass, and says that no call failed', async () => {
     const { verdict, ids } = await check(connect, atomic, { faults: 0 });
