@@ -16,23 +16,30 @@ export async function findVacuousLiveness(
 ): Promise<Gap[]> {
   const { cfg } = context.model;
   if (cfg.specification === undefined) return [];
+  const isSample = typeof context.options.mode === 'object';
   const syntax = await loadSyntax(modelSource(context));
   const { name } = syntax.visible.find(({ kind }) => kind === 'variable') ?? {};
-  if (name === undefined || !mayBeVacuous(syntax, cfg)) return [];
+  if (name === undefined || !mayBeVacuous(syntax, cfg, isSample)) return [];
   // Any fair behaviour violates `<>FALSE`, but TLC rejects a temporal formula without a variable.
   const { search } = await checkProperty(`<>(${name} # ${name})`);
   if (search.verdict === 'violation' || search.kind === 'doubtful') return [];
-  if (search.verdict === 'ok') return [vacuousLivenessGap()];
+  if (search.verdict === 'ok') return [isSample ? unfairSampleGap() : vacuousLivenessGap()];
   return [gap('vacuous-liveness', 'the search for a fair behaviour has no verdict')];
 }
 
-function mayBeVacuous(syntax: SpecSyntax, cfg: Cfg): boolean {
+const unfairSampleGap = (): Gap =>
+  gap('vacuous-liveness', 'liveness holds vacuously: no simulated behaviour ends in a fair loop', {
+    next: 'Raise the depth of the simulation, or search all states. To check safety alone, take the property out of the cfg.',
+  });
+
+/** Machine closure shows that a fair behaviour exists, but not that a sample has one. */
+function mayBeVacuous(syntax: SpecSyntax, cfg: Cfg, isSample: boolean): boolean {
   try {
     const { behaviour } = new SpecTerms(syntax, cfg);
     const { temporal, fairness, constraints, stepConstraints, view } = behaviour;
     if (temporal.length === 0 || fairness.length === 0) return false;
     const dropsSteps = constraints.length > 0 || stepConstraints.length > 0 || view !== undefined;
-    return dropsSteps || !isMachineClosed(behaviour);
+    return isSample || dropsSteps || !isMachineClosed(behaviour);
   } catch (error) {
     if (isModelProblem(error)) return true;
     throw error;
