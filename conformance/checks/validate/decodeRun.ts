@@ -270,7 +270,7 @@ export class RunDecoder {
   }
 }
 
-export interface DecodedRun extends MergedTrace, Pick<RunConstants, 'conflict'> {}
+export interface DecodedRun extends MergedTrace, Partial<Pick<RunConstants, 'conflict'>> {}
 
 export function decodeRun(
   model: LoadedModel,

@@ -3,7 +3,8 @@
  *
  * A run is checked with all of its header's values, and then with all of the cfg's. In both readings
  * it keeps what the cfg lacks, what a recorded spec leaves to it, and its own sets of names. The
- * header comes first, because the cfg's other values need not fit those names.
+ * header comes first, because the cfg's other values need not fit those names. A limit that
+ * `--constant` gives has only that value.
  *
  * Invariant: a program can name its participants, but cannot pass by stating its own limit.
  */
@@ -28,17 +29,20 @@ export interface RunConstants {
 
 const isName = (value: TlaValue): boolean => typeof value === 'string' || isModelValue(value);
 
-export function settleConstants(model: LoadedModel, run: string, header: Values): RunConstants {
+export function settleConstants(model: LoadedModel, run: string, written: Values): RunConstants {
+  const header = new Map(written);
   const table = new ValueTable();
   const inCfg = header.size === 0 ? new Map<string, TlaValue>() : literalsOf(model.cfg, table);
   const notes: string[] = [];
   const gaps: Gap[] = [];
   const conflicting: string[] = [];
-  for (const [name, value] of header) {
+  for (const [name, value] of written) {
     const own = inCfg.get(name);
     if (isLeftToRuns(model, name)) continue;
     if (own !== undefined && table.intern(own) === table.intern(value)) continue;
-    if (!namesParticipants(name, value, inCfg)) {
+    const isLimit = !namesParticipants(name, value, inCfg);
+    if (isLimit && model.flaggedConstants.includes(name)) header.delete(name);
+    else if (isLimit) {
       conflicting.push(name);
       notes.push(`the header's ${name} is used, but the run must match with the cfg's too`);
     } else if (hasOtherNames(value, own)) {
@@ -49,7 +53,7 @@ export function settleConstants(model: LoadedModel, run: string, header: Values)
   if (conflicting.length === 0) return { values: header, notes, gaps, conflict: undefined };
   const flags = conflicting.map((name) => flagFor(name, header.get(name)!)).join(' ');
   const text = `${run}: it matches with its header's ${conflicting.join(', ')}, but is not known to match with the cfg's`;
-  const next = `If the header is right, pass ${flags}. Otherwise remove that from its "constants".`;
+  const next = `If the header is right, pass ${flags}, or list it in the \`runConstants\` of a recorded spec. Otherwise remove it from the header.`;
   const values = new Map([...header].filter(([name]) => !conflicting.includes(name)));
   const conflict = { values, gap: gap('conflicting-constant', text, { next }) };
   return { values: header, notes, gaps, conflict };

@@ -23,13 +23,13 @@ export interface OtherReading {
   /** The positions of the runs that it reads differently. */
   readonly indexes: readonly number[];
   /** Returns the run that they then are, or undefined if that is unknown. */
-  readonly read: () => MergedTrace | undefined;
+  readonly read: () => DecodedRun | undefined;
   /** What to report if they match, and that run does not. */
   readonly gap: Gap;
   /** Completes "the run passes if …". Present if this reading is as likely as the first. */
   readonly condition?: string;
   /** Ends its search for an order after this many steps without progress. Default: a full search. */
-  readonly stallMax?: number;
+  readonly stallMax?: number | undefined;
 }
 
 /** It is `unknown` if the search gave up, so that higher limits may give another answer. */
@@ -50,32 +50,42 @@ export async function withOtherReadings(
 ): Promise<{ readonly results: readonly TraceResult[]; readonly hasGivenUp: boolean }> {
   const results = [...first];
   let hasGivenUp = false;
-  for (const reading of [...readings, ...first.flatMap(sequentialReading)]) {
+  const pending = [...readings, ...first.flatMap(sequentialReading)];
+  for (const reading of pending) {
     const { indexes, condition } = reading;
     const rejected = indexes.filter((i) => results[i]!.rejection !== undefined);
     const areMatched = indexes.every((i) => isMatched(results[i]!));
     const mayBeExplained = rejected.length > 0 && condition !== undefined;
     if (!areMatched && !mayBeExplained) continue;
-    const verdict = await judgeReading(reading, judge);
+    const { verdict, conflict } = await judgeReading(reading, judge);
     hasGivenUp ||= verdict === 'unknown';
     if (areMatched && verdict !== 'matched')
       results[indexes[0]!] = withGap(results[indexes[0]!]!, reading.gap);
+    if (areMatched && verdict === 'matched') pending.push(...conflict);
     if (mayBeExplained && verdict === 'matched')
       for (const i of rejected) results[i] = undecided(results[i]!, condition, reading.gap.next);
   }
   return { results, hasGivenUp };
 }
 
+interface JudgedReading {
+  readonly verdict: ReadingVerdict;
+  /** The same reading with the cfg's constants, if those of its header differ. */
+  readonly conflict: readonly OtherReading[];
+}
+
 /** A reading that is invalid, such as one whose constants fail an assumption, is rejected. */
-async function judgeReading(
-  { read, stallMax }: OtherReading,
-  judge: Judge,
-): Promise<ReadingVerdict> {
+async function judgeReading(reading: OtherReading, judge: Judge): Promise<JudgedReading> {
+  const rejected = { verdict: 'rejected', conflict: [] } as const;
   try {
-    const run = read();
-    return run === undefined ? 'rejected' : await judge(run, stallMax);
+    const run = reading.read();
+    if (run === undefined) return rejected;
+    return {
+      verdict: await judge(run, reading.stallMax),
+      conflict: constantsReading(run, reading),
+    };
   } catch (error) {
-    if (error instanceof UsageError) return 'rejected';
+    if (error instanceof UsageError) return rejected;
     throw error;
   }
 }
@@ -151,11 +161,13 @@ export function decodedReading(
   return { ...reading, read };
 }
 
-export function constantsReading(run: DecodedRun, index: number): OtherReading[] {
-  const { conflict } = run;
+export function constantsReading(
+  { conflict, ...run }: DecodedRun,
+  { indexes, stallMax }: Pick<OtherReading, 'indexes' | 'stallMax'>,
+): OtherReading[] {
   if (conflict === undefined) return [];
   const read = (): MergedTrace => ({ ...run, constants: conflict.values });
-  return [{ indexes: [index], read, gap: conflict.gap }];
+  return [{ indexes, stallMax, read, gap: conflict.gap }];
 }
 
 /** The lines of each process keep their order, if the match has relied on another. */

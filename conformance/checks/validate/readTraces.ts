@@ -162,7 +162,9 @@ async function readRuns(
     hash.update(JSON.stringify(omitted));
     recordings[0] = { ...recordings[0]!, gaps: [...(recordings[0]!.gaps ?? []), ...omitted] };
   }
-  return groupRuns(mappingFile === undefined ? recordings : withoutCommonName(recordings), merge);
+  // The parts of a rotated log share their name too, and must not be merged as concurrent processes.
+  const keepsNames = mappingFile === undefined || merge;
+  return groupRuns(keepsNames ? recordings : withoutCommonName(recordings), merge);
 }
 
 export function mappingPath(

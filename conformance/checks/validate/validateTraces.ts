@@ -365,7 +365,7 @@ export async function validateLoaded(
     model.key,
     JSON.stringify([rules, ignoredActionsOf(target.binding), options.skipProperties]),
     `${target.files.name} ${target.binding === undefined}`,
-    JSON.stringify([model.runConstants, model.sourceGaps]),
+    JSON.stringify([model.runConstants, model.flaggedConstants, model.sourceGaps]),
     `${options.explain} ${options.keepRuns}`,
     loadedTraces.key,
   ]);
@@ -375,7 +375,7 @@ export async function validateLoaded(
   const runs = loadedTraces.traces.map(decode);
   const readings = [
     ...loadedTraces.readings.map((each) => decodedReading(each, decode)),
-    ...runs.flatMap(constantsReading),
+    ...runs.flatMap((run, i) => constantsReading(run, { indexes: [i] })),
   ];
   const plan = new TracePlan(model, rules);
   const { hasGivenUp, ...found } = await runValidators(target, plan, runs, readings, options);

@@ -37,6 +37,8 @@ export interface SpecFiles {
   readonly saved?: SavedFiles;
   /** The constants that the user's model lacks. `cfg` has the values of one trace for them. */
   readonly constantsFromTraces?: readonly string[];
+  /** The constants that `--constant` gives. */
+  readonly flaggedConstants?: readonly string[];
   /** The name of the cfg file, without its extension. */
   readonly name: string;
   readonly libraryPaths: readonly string[];

@@ -139,7 +139,7 @@ function assertDistinct(recordings: readonly Recording[]): void {
     throw new UsageError(
       'one-process',
       `${first.file} and ${second.file} are both recordings of process ${sharedProcess(first, second)}`,
-      'Give each process its own name, or validate the files one by one.',
+      'Give each process its own name, join the parts of one log into one file, or validate the files one by one.',
     );
   }
 }

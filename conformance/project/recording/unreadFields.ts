@@ -3,7 +3,7 @@
  * their own, such as a host, which only get a note. These would silently weaken the check:
  *
  * - A misspelling of a field that is absent, such as `Begin`.
- * - A field that resembles a variable or an argument that is absent, such as `new_balance`.
+ * - A field that resembles a variable, or an absent argument or time, such as `new_balance` or `end_ms`.
  * - A field that holds such a variable or argument, at any depth.
  */
 import { isObject } from '../../base/collections/isObject.ts';
@@ -109,7 +109,8 @@ export class UnreadFields {
   #isRelated(name: string, absent: readonly string[], ofSpec: readonly string[]): boolean {
     const comparison = `${name} ${absent.join()} ${ofSpec.join()}`;
     if (this.#unrelated.has(comparison)) return false;
-    if (isSpeltLike(name, absent) || resemblesAny(name, ofSpec)) return true;
+    const times = absent.filter((each) => each === 'begin' || each === 'end');
+    if (isSpeltLike(name, absent) || resemblesAny(name, [...ofSpec, ...times])) return true;
     if (this.#unrelated.size < comparisonsMax) this.#unrelated.add(comparison);
     return false;
   }

@@ -51,6 +51,7 @@ it.each([
 
 it.each([
   ['old_value', 'ignored-field'],
+  ['returned', 'ignored-field'],
   ['procss', 'ignored-field'],
   ['process_id', 'suspect-input'],
   ['op_index', 'suspect-input'],
