@@ -8,17 +8,21 @@
  *
  * - The code ignores the promise that the wrapper returns, so the callback is its only source of news.
  * - The method returns no promise. An updater runs before the method's work ends.
- * - The method has returned, or else the first callback that it called so early gave it no value.
+ * - The method has returned, or else it passes an error or `null`, and then a value.
  * - The store passes it an error, `null` or nothing first.
  * - It gets a value after that, or else it is called once and not by another method, as a listener is.
  */
 import { realTimers } from './realTimers.ts';
 
 /**
- * How a method has used the callbacks of calls that nothing awaited yet. `other` is final, unless the
+ * How a method has used the callbacks of calls that nothing awaited yet. `early` ones have looked
+ * like replies, but came when an updater would. That and `other` exclude faults for good, unless the
  * code awaits such a call after all, which is `awaited`.
  */
-export type CallbackUse = 'error-first' | 'silent' | 'other' | 'awaited';
+export type CallbackUse = 'error-first' | 'silent' | 'early' | 'other' | 'awaited';
+
+export const excludesFaults = (use: CallbackUse | undefined): boolean =>
+  use === 'early' || use === 'other';
 
 type Method = (...args: unknown[]) => unknown;
 type Delivery = (values: unknown[]) => unknown;
@@ -68,8 +72,6 @@ export class CallbackReply {
   /** The replies that wait for the second pause. Undefined once that has ended. */
   #held: (() => unknown)[] | undefined = [];
   #fault: Error | undefined;
-  /** Its callback has run at once, in order to show whether it is an updater. */
-  isTrial = false;
 
   constructor(
     private readonly method: string,
@@ -83,9 +85,8 @@ export class CallbackReply {
 
   /** Whether a fault would reach the code. */
   get canFail(): boolean {
-    if (this.isTrial) return false;
     if (this.isAwaited || this.isErrorFirst) return true;
-    return this.hasPromise && this.uses.get(this.method) !== 'other';
+    return this.hasPromise && !excludesFaults(this.uses.get(this.method));
   }
 
   /** What the store has answered, if it did so through the callback. */
@@ -100,7 +101,7 @@ export class CallbackReply {
     const watched = new WatchedPromise((resolve, reject) => void work.then(resolve, reject));
     watched.onAwaited = () => {
       this.isAwaited = true;
-      if (this.values && this.uses.get(this.method) === 'other')
+      if (this.values && excludesFaults(this.uses.get(this.method)))
         this.uses.set(this.method, 'awaited');
     };
     return watched;
@@ -112,14 +113,12 @@ export class CallbackReply {
     const isFirst = this.values === undefined;
     this.values ??= values;
     const isErrorFirst = callback === this.callback && this.#startsWithError(values);
+    const hasErrorAndValue = values.length > 1 && values[0] !== undefined;
+    const mayBeUpdater = this.hasPromise || (!this.hasReturned && !hasErrorAndValue);
     const isByOtherMethod = this.hasReturned && runningMethodCount > 0;
     const mayBeListener = values.length < 2 && (!isFirst || isByOtherMethod);
-    const mayBeReply = isErrorFirst && !this.hasPromise && !mayBeListener;
-    if (mayBeReply && !this.hasReturned && !this.uses.has(this.method)) {
-      this.isTrial = true;
-      return false;
-    }
-    const isReply = this.#learn(isErrorFirst, mayBeReply);
+    const use = mayBeListener ? 'other' : mayBeUpdater ? 'early' : 'error-first';
+    const isReply = this.#learn(isErrorFirst ? use : undefined);
     if (isFirst) this.onCalled?.(isReply);
     // Later calls, as for each row of a query, must not overtake the first.
     if (!isReply && !this.#held?.length) return false;
@@ -127,11 +126,6 @@ export class CallbackReply {
     if (this.#held === undefined) send();
     else this.#held.push(send);
     return true;
-  }
-
-  /** A callback that `take` left to the store has returned. Only an updater gives it a value. */
-  noteReturn(givesValue: boolean): void {
-    if (this.isTrial) this.#learn(true, !givesValue);
   }
 
   /** Gives the store time to reply. A store in memory that needs more sets a timer, which is a step. */
@@ -170,12 +164,14 @@ export class CallbackReply {
     return first === null || first instanceof Error;
   }
 
-  #learn(isErrorFirst: boolean, isReply: boolean): boolean {
+  /** `seen` is undefined for a callback that got a value first. Returns whether it is a reply. */
+  #learn(seen: CallbackUse | undefined): boolean {
     const { method, uses } = this;
     const use = uses.get(method);
     if (use === 'other' || use === 'awaited') return false;
-    if (isReply) uses.set(method, 'error-first');
-    else if (isErrorFirst || (!this.hasPromise && !this.isOfHandle)) uses.set(method, 'other');
-    return isReply;
+    if (use === 'early' && seen === 'error-first') return false;
+    if (seen !== undefined) uses.set(method, seen);
+    else if (use === 'early' || (!this.hasPromise && !this.isOfHandle)) uses.set(method, 'other');
+    return seen === 'error-first';
   }
 }

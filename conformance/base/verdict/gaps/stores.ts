@@ -1,6 +1,9 @@
 import type { GapKindTable } from './gapKind.ts';
 
 /** The gaps of wrapped stores, scratch databases and bindings without a spec. */
+export const lateReplyAdvice =
+  'If that callback is a reply, let the method return nothing, and call it in `process.nextTick` with an error or null first.';
+
 export const storeGaps = {
   'wrapped-code': {
     class: 'blocking',
@@ -43,7 +46,8 @@ export const storeGaps = {
   },
   'impossible-fault': {
     class: 'blocking',
-    meaning: 'The binding asks for faults, but its code made no store call that can fail.',
+    meaning:
+      'The binding asks for faults, but no store call can fail, or one whose callback seems to be a reply cannot.',
     why: 'Code that mishandles the failure of its store would pass.',
     next: 'Wrap a store in `runtime.interleave` whose methods return promises or take error-first callbacks. If nothing can fail, remove `faults` from `overlap`.',
   },

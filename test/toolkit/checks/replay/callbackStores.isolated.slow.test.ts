@@ -10,7 +10,7 @@ interface Row {
   n: number;
 }
 
-const table = (row: Row, defer: Defer, success: [] | [null] = [null]) => ({
+const table = (row: Row, defer: Defer, success: Parameters<Done> = [null]) => ({
   get: (done: Done) => defer(() => done(null, row.n)),
   set: (n: number, done: Done) => defer(() => ((row.n = n), done(...success))),
   add: (done: Done) => defer(() => ((row.n += 1), done(...success))),
@@ -49,12 +49,13 @@ const racy = (db: Table, done: Done) =>
 const undoing = (db: Table, done: Done) =>
   void db.add((error) => (error ? db.get((_, n) => db.set(n! * 5, () => done(error))) : done()));
 
+const atOnce: Defer = (reply) => reply();
 const nextTick: Defer = (reply) => process.nextTick(reply);
 const { setImmediate: realImmediate } = globalThis;
 
 describe.each<[string, (row: Row) => Table, boolean?]>([
   ['in the next tick', (row) => table(row, nextTick)],
-  ['at once', (row) => table(row, (reply) => reply())],
+  ['at once, with a value', (row) => table(row, atOnce, [null, 1])],
   ['without arguments', (row) => table(row, nextTick, [])],
   ['after a timer', (row) => table(row, (reply) => void setTimeout(reply, 1))],
   ['in real time', (row) => table(row, (reply) => void realImmediate(reply)), true],
@@ -74,8 +75,11 @@ describe.each<[string, (row: Row) => Table, boolean?]>([
   });
 });
 
-describe('a store that calls back and returns a promise, as it would with an updater,', () => {
-  const connect = (row: Row) => table(row, async (reply) => Promise.resolve().then(reply));
+describe.each<[string, Defer]>([
+  ['at once', atOnce],
+  ['and returns a promise', async (reply) => Promise.resolve().then(reply)],
+])('a store that calls back %s, as it would call an updater,', (_, defer) => {
+  const connect = (row: Row) => table(row, defer);
 
   it('lets correct code pass, and says that no call failed', async () => {
     const { verdict, ids } = await check(connect, atomic, { faults: 0 });
@@ -85,6 +89,15 @@ describe('a store that calls back and returns a promise, as it would with an upd
 
   it('does not pass code that swallows its error, if faults are asked for', async () => {
     const { verdict, ids } = await check(connect, careless);
+    expect(verdict).toBe('unknown');
+    expect(ids).toContain('impossible-fault');
+  });
+
+  it('does not pass it either if another method can fail', async () => {
+    const mixed = (row: Row) => ({ ...connect(row), get: table(row, nextTick).get });
+    const add = (db: Table, done: Done) =>
+      db.get((error) => (error ? done(error) : careless(db, done)));
+    const { verdict, ids } = await check(mixed, add);
     expect(verdict).toBe('unknown');
     expect(ids).toContain('impossible-fault');
   });
@@ -115,6 +128,21 @@ describe('an updater that gets null first', () => {
     const { verdict, ids } = await check(connect, add, { faults: 0 });
     expect(verdict).toBe('ok');
     expect(ids).not.toContain('unscheduled-step');
+  });
+
+  it('runs at once although an earlier one has returned nothing', async () => {
+    const written = new Set<unknown>();
+    const connect = (row: Row) => ({
+      update: (next: (n: null) => unknown) => void written.add(next(null)),
+      add: async () => void (row.n += 1),
+    });
+    const add = (db: ReturnType<typeof connect>, done: Done) => {
+      db.update(() => undefined);
+      db.update(increment);
+      void db.add().then(() => done());
+    };
+    await check(connect, add, { faults: 0 });
+    expect([...written]).toEqual([undefined, 1]);
   });
 
   it('runs at once if its call is never awaited', async () => {
