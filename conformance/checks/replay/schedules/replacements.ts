@@ -11,7 +11,12 @@
  * a doubt (`doubts.ts`).
  */
 import { types } from 'node:util';
-import { captureSite, placesOf, type CallSite } from '../../../base/runtime/callSites.ts';
+import {
+  captureSite,
+  functionOf,
+  placesOf,
+  type CallSite,
+} from '../../../base/runtime/callSites.ts';
 import { thread } from '../../../base/runtime/storeHost.ts';
 import { filesLoadedFor } from '../../../base/userCode/loadModule.ts';
 
@@ -23,22 +28,24 @@ export class Replacements {
   readonly #indirectActions = new Set<string>();
   /** The actions in which the binding's file calls a store, as only the code under test would. */
   readonly #storeCallers = new Set<string>();
-  #hasStoreCall = false;
+  /** The actions that call a store from any file. */
+  readonly #storeUsers = new Set<string>();
 
   constructor(private readonly binding: object) {}
 
   /** Undefined if the action replaces nothing. */
   readingOf(action: string): 'restart' | 'restart or code' | undefined {
     if (!this.#actions.has(action)) return undefined;
-    const isCodeElsewhere = this.#hasStoreCall && this.#storeCallers.size === 0;
+    const isCodeElsewhere = this.#storeUsers.size > 0 && this.#storeCallers.size === 0;
+    if (isCodeElsewhere && !this.#storeUsers.has(action)) return 'restart';
     const isOnlyReplacing = !this.#indirectActions.has(action) && !this.#storeCallers.has(action);
-    return isCodeElsewhere || isOnlyReplacing ? 'restart' : 'restart or code';
+    return isOnlyReplacing ? 'restart' : 'restart or code';
   }
 
   noteStoreCall(action: string, site: CallSite): void {
     // Reading a stack is slow, and most bindings replace nothing.
     if (this.#actions.size === 0) return;
-    this.#hasStoreCall = true;
+    this.#storeUsers.add(action);
     if (this.isBindingFile(placesOf(site)[0]?.file)) this.#storeCallers.add(action);
   }
 
@@ -52,10 +59,13 @@ export class Replacements {
   watch(subject: unknown, runningAction: () => string | undefined): void {
     const onReplacement: OnReplacement = (owner, accessor) => {
       const action = runningAction();
-      const [place, caller] = placesOf(captureSite(accessor));
+      const site = captureSite(accessor);
+      const [place, caller] = placesOf(site);
       if (action === undefined || !this.isBindingFile(place?.file)) return;
       this.#actions.add(action);
-      if (this.isBindingFile(caller?.file) || hasAsyncMethod(owner))
+      // After an await, the stack may have lost the action that called a function.
+      const isOtherFunction = (functionOf(site) ?? action) !== action;
+      if (isOtherFunction || this.isBindingFile(caller?.file) || hasAsyncMethod(owner))
         this.#indirectActions.add(action);
     };
     if (!isCollection(subject)) return;

@@ -1,4 +1,5 @@
 /** Tests which replacements count as a restart if the code is written in the binding's own file. */
+import { compileFunction } from 'node:vm';
 import { defineRunningBinding, type OverlapOptions } from 'bisim';
 import { describe, expect, it } from 'vitest';
 import { replayBinding } from '../../../../conformance/ui/library/replayBinding.ts';
@@ -15,6 +16,10 @@ Next == Add \/ Renew
 ====`,
   'Counter.cfg': 'INIT Init NEXT Next',
 };
+
+const rewrite = compileFunction('return store.get().then((count) => store.set(count))', ['store'], {
+  filename: 'repository.js',
+});
 
 class Store {
   count = 0;
@@ -72,7 +77,14 @@ const losesUpdate: Action = async (system) => {
   await system.store.set(await system.store.get());
 };
 
+/** Its store calls are made in another file. */
+async function compact(system: System): Promise<void> {
+  await rewrite(system.store);
+  system.client = new Client(system.store);
+}
+
 describe.each<[string, Action]>([
+  ['a function that has awaited another file', (system) => compact(system)],
   ['an action that calls the store itself', losesUpdate],
   ['a function that the action calls', (system) => reconnect(system)],
 ])('a replacement in %s', (_, action) => {
