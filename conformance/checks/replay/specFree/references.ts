@@ -36,7 +36,7 @@ export function misdirectedPlaces(
       return ours!.join() === theirs!.join() && (targets.includes(target) || !ours!.includes(''));
     };
     // The rows of a log may refer to several tables, of which the largest includes all ids by chance.
-    const others = [...renamedFields].filter(
+    const others = [...sides[0].keys()].filter(
       (each) => each !== field && history.mayIdentifyRows(each),
     );
     const sources = new Set(sides[0].get(field)!.map(rowText));
@@ -49,7 +49,7 @@ export function misdirectedPlaces(
   return [...sides[0].keys()].filter((field) => mayBeId(field) && isMisdirected(field));
 }
 
-/** Returns the `renamed` places whose number only rises in sequential runs, and is lower in the race. */
+/** Returns the `renamed` places whose number names no row, only rises in sequential runs, and is lower in the race. */
 export function loweredPlaces(
   history: FieldHistory,
   pairs: readonly Pair[],
@@ -60,9 +60,9 @@ export function loweredPlaces(
     const numbers = numbersIn(history, states, side).get(history.fieldOf(name)) ?? [];
     return highestOf(numbers.map(({ value }) => String(value)));
   };
-  return [...renamed].filter(
-    (name) => history.isRaisedInPlace(name) && highestAt(name, 1) < highestAt(name, 2),
-  );
+  const isCount = (name: string): boolean =>
+    history.isRaisedInPlace(name) && history.targetsOf(history.fieldOf(name)).length === 0;
+  return [...renamed].filter((name) => isCount(name) && highestAt(name, 1) < highestAt(name, 2));
 }
 
 function numbersIn(history: FieldHistory, pairs: readonly Pair[], side: 1 | 2): Numbers {

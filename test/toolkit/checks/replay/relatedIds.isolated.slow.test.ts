@@ -133,6 +133,15 @@ describe('a reference to a row', () => {
   });
 });
 
+it('passes a reference to the row that was inserted last, whichever id that got', async () => {
+  const Move: Actions[string] = async ({ db }, { city }: { city: string }) => {
+    const id = await db.nextId('addresses');
+    await db.add('addresses', { city, id });
+    await db.put('home', { id });
+  };
+  expect(await verdictOf({ Move }, { Move: { city: ['Oslo', 'Rome'] } })).toBe('ok');
+});
+
 describe('a number that only rises, in a field called id', () => {
   const check = (Step: Actions[string]): Promise<string> => verdictOf({ Step });
 
