@@ -41,8 +41,10 @@ export function settleConstants(model: LoadedModel, run: string, written: Values
     if (isLeftToRuns(model, name)) continue;
     if (own !== undefined && table.intern(own) === table.intern(value)) continue;
     const isLimit = !namesParticipants(name, value, inCfg);
-    if (isLimit && model.flaggedConstants.includes(name)) header.delete(name);
-    else if (isLimit) {
+    if (isLimit && model.flaggedConstants.includes(name)) {
+      header.delete(name);
+      notes.push(`--constant replaces the header's ${name} = ${canonicalText(value)}`);
+    } else if (isLimit) {
       conflicting.push(name);
       notes.push(`the header's ${name} is used, but the run must match with the cfg's too`);
     } else if (hasOtherNames(value, own)) {

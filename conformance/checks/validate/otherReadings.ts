@@ -114,8 +114,11 @@ export function jointReading(
   const text = mayAllBeOne
     ? `${listed} pass as separate runs, but no match was found for them as one run`
     : `${listed} pass as separate runs, but some of them may be one run`;
+  const mergeAdvice = recordings.some(({ isRenamed }) => isRenamed)
+    ? 'If they are one run, remove the common `process` from the mapping and pass --merge, or join the parts of one log. Otherwise pass --separate.'
+    : 'Pass --merge if they are one run, and --separate if they are not. A "run" in each header says the same.';
   const next = mayAllBeOne
-    ? 'Pass --merge if they are one run, and --separate if they are not. A "run" in each header says the same.'
+    ? mergeAdvice
     : 'Name the "run" in each header, or pass --separate if each file is a run of its own.';
   const read = (): MergedTrace | undefined => {
     const [run] = mayAllBeOne ? mergeRuns([recordings]) : [];

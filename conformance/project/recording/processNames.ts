@@ -35,5 +35,5 @@ function namedAfterFile(recording: Recording): Recording {
   const events = recording.events.map((event) =>
     event.process === process ? { ...event, process: file } : event,
   );
-  return { ...recording, process: file, events };
+  return { ...recording, process: file, events, isRenamed: true };
 }

@@ -157,14 +157,17 @@ function withStatus(record: Fields): Fields {
   return { ...record, status: (record['return'] ?? null) === null ? 'info' : 'ok' };
 }
 
-/** Without any of these, a record may have its outcome in a field of another name. */
-const nativeFields = ['type', 'status', 'token', 'position', 'eventual'];
+/** Without a status, a record may have its outcome in a field of another name. */
+function hasNativeOutcome(record: Fields): boolean {
+  if ('type' in record || 'status' in record) return true;
+  const hasOwnField = ['token', 'position', 'eventual'].some((field) => field in record);
+  return hasOwnField && !recognizeFields(Object.keys(record)).has('status');
+}
 
 function recordKindOf(first: Fields, { format, fields }: HistoryForm): RecordKind {
   if (format === 'bisim' || format === 'jepsen' || format === 'porcupine') return format;
   if (format === 'records' || fields !== undefined) return 'records';
-  if (isNativeRecord(first))
-    return nativeFields.some((field) => field in first) ? 'bisim' : 'records';
+  if (isNativeRecord(first)) return hasNativeOutcome(first) ? 'bisim' : 'records';
   if (isJepsen(first)) return 'jepsen';
   return isPorcupine(first) ? 'porcupine' : 'records';
 }
