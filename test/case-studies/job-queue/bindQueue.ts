@@ -37,7 +37,8 @@ export function bindQueue(Queue: typeof JobQueue): RunningBinding<Subject> {
     spec: join(import.meta.dirname, 'JobQueue.tla'),
     model: join(import.meta.dirname, 'JobQueue.cfg'),
     deterministic: true,
-    overlap: { faults: 1 },
+    // A worker whose claim has lost its reply has no lease to renew.
+    overlap: { faults: 1, recovers: false },
     // The first `start` creates the database.
     stepMs: 60_000,
     async start({ LeaseTicks, AttemptsMax }, _initial, runtime) {
