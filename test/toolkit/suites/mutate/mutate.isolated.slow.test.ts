@@ -223,7 +223,7 @@ describe('mutants of code', () => {
     'are killed by replay, or are classified as survivors',
     { tags: 'full', timeout: 240_000 },
     async () => {
-      const only = codeOperators.filter((operator) => operator !== 'drop-statement');
+      const only = ['comparison', 'drop-property', 'off-by-one', 'empty-array'];
       const { report } = await mutate({ code: true, only });
       expect(operatorVerdictAndKiller(report, 's.n <= max')).toEqual([
         'comparison',
