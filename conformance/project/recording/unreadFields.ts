@@ -16,6 +16,9 @@ export type ParametersOf = (action: string) => readonly string[] | undefined;
 const namesMax = 50;
 const nameLengthMax = 60;
 const comparisonsMax = 1_000;
+/** What follows `begin` or `end` in a name such as `endTime` or `begin_ms`. */
+const timeSuffix =
+  /(?<=^begin|^end)(?:time|timestamp|ts|at)?(?:[mnu]?s|seconds|millis|micros|nanos)?$/;
 
 const labelOf = (name: string, where: string): string =>
   `\`${JSON.stringify(name.slice(0, nameLengthMax)).slice(1, -1)}\`${where}`;
@@ -109,8 +112,9 @@ export class UnreadFields {
   #isRelated(name: string, absent: readonly string[], ofSpec: readonly string[]): boolean {
     const comparison = `${name} ${absent.join()} ${ofSpec.join()}`;
     if (this.#unrelated.has(comparison)) return false;
-    const times = absent.filter((each) => each === 'begin' || each === 'end');
-    if (isSpeltLike(name, absent) || resemblesAny(name, [...ofSpec, ...times])) return true;
+    const stem = spellingOf(name).replace(timeSuffix, '');
+    if (isSpeltLike(name, absent) || absent.includes(stem) || resemblesAny(name, ofSpec))
+      return true;
     if (this.#unrelated.size < comparisonsMax) this.#unrelated.add(comparison);
     return false;
   }

@@ -255,7 +255,7 @@ Next == Step \\/ Tick \\/ \\E k \\in 1..61 : Open(k)
       recordings.write(`node${i}`, lines),
     );
     expect(openGaps(await validate(files, { map }))).toEqual(['separate-files']);
-    expect((await validate(files, { map, merge: true })).verdict).toBe('violation');
+    await expect(validate(files, { map, merge: true })).rejects.toThrow('of process node');
   });
 
   it('has a gap if a file beside it has the same header, but events of another process', async () => {
