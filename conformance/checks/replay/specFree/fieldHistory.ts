@@ -78,10 +78,10 @@ export class FieldHistory {
   });
 
   /** Whether a field never holds a value twice, and is no count. */
-  mayIdentifyRows(field: string): boolean {
+  readonly mayIdentifyRows: (field: string) => boolean = cached((field) => {
     const moments = this.#courseOf(field).flat();
     return moments.every((ids) => new Set(ids).size === ids.length) && !this.isRaisedInPlace(field);
-  }
+  });
 
   readonly #courseOf = cached((field: string): Course =>
     this.#runs.map((run) => run.map((moment) => moment.get(field) ?? [])),

@@ -5,6 +5,7 @@
  * A place is a path without indexes, such as `orders[].id`. `compare` finds the places that differ,
  * and renaming.ts then demands that those differences are a one-to-one renaming.
  */
+import { cached } from '../../../base/collections/cached.ts';
 import { occurrencesIn, type Leaf, type Occurrence } from './occurrences.ts';
 import { isCollection, isList, sorted, type Data } from './snapshot.ts';
 
@@ -60,13 +61,18 @@ const tokenLengthMin = 8;
 export const namedId = (place: string, id: string | number): string =>
   valueAt(place.replaceAll(/.*\.|_/g, '').toLowerCase(), String(id));
 
+const cachedNamesMax = 10_000;
+
 /** The name by which a binding and a report know a place, such as `carts.*.items`. */
-export const placeName = (place: string): string =>
-  place
-    .replaceAll(uuids, '*')
-    .replaceAll(/(?<![a-z\d])\d+/gi, '*')
-    .replaceAll('[].value', '.*')
-    .replace(/^\./, '');
+export const placeName: (place: string) => string = cached(
+  (place) =>
+    place
+      .replaceAll(uuids, '*')
+      .replaceAll(/(?<![a-z\d])\d+/gi, '*')
+      .replaceAll('[].value', '.*')
+      .replace(/^\./, ''),
+  cachedNamesMax,
+);
 
 export const withoutTimes = (text: string, times: ReadonlySet<string>): string =>
   text

@@ -1,4 +1,5 @@
 /** Lists the leaves of data, each with its surroundings. */
+import { cached } from '../../../base/collections/cached.ts';
 import { isCollection, isList, type Data } from './snapshot.ts';
 
 export type Leaf = null | boolean | number | string;
@@ -16,8 +17,15 @@ export interface Occurrence {
 
 const isLeaf = (data: Data): data is Leaf => typeof data !== 'object' || data === null;
 
+/** One comparison of two runs asks for the same data several times. */
+const recentDataMax = 256;
+const recent = cached((data: Data) => cached((place: string) => walk(place, data)), recentDataMax);
+
 /** The leaves of data. A key with a digit is one too, at the place that a Map would give it. */
-export function occurrencesIn(
+export const occurrencesIn = (place: string, data: Data): readonly Occurrence[] =>
+  recent(data)(place);
+
+function walk(
   place: string,
   data: Data,
   fields: Occurrence['fields'] = [],
@@ -28,7 +36,7 @@ export function occurrencesIn(
   if (isList(data)) {
     return data.flatMap((part, i) => {
       const within = isCollection(data) ? indexes : [...indexes, [place, i] as const];
-      return occurrencesIn(`${place}[]`, part, fields, within);
+      return walk(`${place}[]`, part, fields, within);
     });
   }
   const entries = Object.entries(data);
@@ -38,8 +46,8 @@ export function occurrencesIn(
   const around = [...fields, ...own];
   return entries.flatMap(([key, part]) => [
     ...(/\d/.test(key)
-      ? occurrencesIn(`${place}[].id`, key, around, indexes, [`${place}.${key}`, part])
+      ? walk(`${place}[].id`, key, around, indexes, [`${place}.${key}`, part])
       : []),
-    ...occurrencesIn(`${place}.${key}`, part, around, indexes, [place, data]),
+    ...walk(`${place}.${key}`, part, around, indexes, [place, data]),
   ]);
 }

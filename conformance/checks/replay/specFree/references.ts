@@ -3,6 +3,7 @@
  * name the same user as in the sequential run, and `latest.id` may not fall behind. Sequential runs
  * only suggest such a meaning (`fieldHistory.ts`), so each finding is a doubt.
  */
+import { cached } from '../../../base/collections/cached.ts';
 import { groupBy } from '../../../base/collections/groupBy.ts';
 import { highestOf, type FieldHistory } from './fieldHistory.ts';
 import { placeName, type Likeness, type Pair } from './likeness.ts';
@@ -21,11 +22,12 @@ export function misdirectedPlaces(
   if (renamed.size === 0) return [];
   const sides = [numbersIn(history, pairs, 1), numbersIn(history, pairs, 2)] as const;
   const renamedFields = new Set([...renamed].map(history.fieldOf));
-  const rowText = (each: Occurrence): string => describeRow(likeness, each);
+  const rowText = cached((each: Occurrence) => describeRow(likeness, each));
 
   const isMisdirected = (field: string): boolean => {
     const targets = history.targetsOf(field);
     if (targets.length === 0) return false;
+    if (![field, ...targets].some((each) => renamedFields.has(each))) return false;
     const keepsRows = (source: string, target: string): boolean => {
       const [ours, theirs] = sides.map((numbers) => {
         const ids = (numbers.get(field) ?? []).filter((each) => rowText(each) === source);
