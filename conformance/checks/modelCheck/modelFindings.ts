@@ -159,7 +159,10 @@ export function modelFindings(
   const { options, original, model } = context;
   const subject = subjectOf(options.files);
   const common = { subject, ...reachOf(search, context, gaps) };
-  const checked = propertyNames(model.cfg).filter((name) => !unchecked.includes(name));
+  const undecided = gaps.filter(({ id }) => id === 'unchecked-liveness').map(({ name }) => name);
+  const checked = propertyNames(model.cfg).filter(
+    (name) => !unchecked.includes(name) && !undecided.includes(name),
+  );
   const evidence = Math.max(search.distinct, search.generated, hasNoBehaviour(model.cfg) ? 1 : 0);
   const requested = new Set([
     ...propertyNames(original.cfg).filter((name) => name !== evaluationClaim),

@@ -19,29 +19,41 @@ export async function findVacuousLiveness(
   const isSample = typeof context.options.mode === 'object';
   const syntax = await loadSyntax(modelSource(context));
   const { name } = syntax.visible.find(({ kind }) => kind === 'variable') ?? {};
-  if (name === undefined || !mayBeVacuous(syntax, cfg, isSample)) return [];
+  const { properties, isSatisfiable } = fairnessOf(syntax, cfg);
+  if (name === undefined || properties.length === 0 || (isSatisfiable && !isSample)) return [];
   // Any fair behaviour violates `<>FALSE`, but TLC rejects a temporal formula without a variable.
   const { search } = await checkProperty(`<>(${name} # ${name})`);
   if (search.verdict === 'violation' || search.kind === 'doubtful') return [];
-  if (search.verdict === 'ok') return [isSample ? unfairSampleGap() : vacuousLivenessGap()];
-  return [gap('vacuous-liveness', 'the search for a fair behaviour has no verdict')];
+  if (search.verdict !== 'ok')
+    return [gap('vacuous-liveness', 'the search for a fair behaviour has no verdict')];
+  if (!isSample) return [vacuousLivenessGap()];
+  const text = 'no simulated behaviour ends in a fair loop';
+  const next =
+    'Raise the depth of the simulation, or search all states. To check safety alone, take the property out of the cfg.';
+  if (!isSatisfiable)
+    return [gap('vacuous-liveness', `liveness holds vacuously: ${text}`, { next })];
+  // If fair behaviours exist, a sample without one is an honest bound.
+  return properties.map((property) =>
+    gap('unchecked-liveness', `${property} was not checked: ${text}`, { name: property, next }),
+  );
 }
 
-const unfairSampleGap = (): Gap =>
-  gap('vacuous-liveness', 'liveness holds vacuously: no simulated behaviour ends in a fair loop', {
-    next: 'Raise the depth of the simulation, or search all states. To check safety alone, take the property out of the cfg.',
-  });
+interface Fairness {
+  /** The temporal properties that depend on it. */
+  readonly properties: readonly string[];
+  /** Whether its form shows that a fair behaviour exists. */
+  readonly isSatisfiable: boolean;
+}
 
-/** Machine closure shows that a fair behaviour exists, but not that a sample has one. */
-function mayBeVacuous(syntax: SpecSyntax, cfg: Cfg, isSample: boolean): boolean {
+function fairnessOf(syntax: SpecSyntax, cfg: Cfg): Fairness {
   try {
     const { behaviour } = new SpecTerms(syntax, cfg);
     const { temporal, fairness, constraints, stepConstraints, view } = behaviour;
-    if (temporal.length === 0 || fairness.length === 0) return false;
+    const properties = fairness.length === 0 ? [] : [...new Set(temporal.map(({ name }) => name))];
     const dropsSteps = constraints.length > 0 || stepConstraints.length > 0 || view !== undefined;
-    return isSample || dropsSteps || !isMachineClosed(behaviour);
+    return { properties, isSatisfiable: !dropsSteps && isMachineClosed(behaviour) };
   } catch (error) {
-    if (isModelProblem(error)) return true;
+    if (isModelProblem(error)) return { properties: cfg.properties, isSatisfiable: false };
     throw error;
   }
 }
