@@ -2,7 +2,7 @@
  * Finds the files that may be the parts of one run.
  *
  * Jepsen and Porcupine number the clients of each run from 0, so a number belongs to one client. Two
- * of their files that share a client are therefore separate runs, unless one goes on where the other
+ * of their files that share a client are therefore separate runs, unless one continues where the other
  * ends. Other recorders may give the clients of several nodes the same names.
  */
 import { groupBy } from '../../base/collections/groupBy.ts';
