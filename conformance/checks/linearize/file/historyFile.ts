@@ -9,7 +9,7 @@
  */
 import { isAscii } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
-import { withLineFeeds } from '../../../base/io/lineEnds.ts';
+import { LineEndConverter, withLineFeeds } from '../../../base/io/lineEnds.ts';
 import { LineBlockSplitter, linesOfBlock } from '../../../base/io/lineRuns.ts';
 import { readHead } from '../../../base/io/readHead.ts';
 import type { Columns } from '../columns.ts';
@@ -112,21 +112,25 @@ export async function readInto(
   let { head, stream } = await peek(source, headBytes);
   if (isGzip(head)) ({ head, stream } = await peek(gunzipChunks(stream, name), headBytes));
   rejectUtf16(head, name);
-  ({ head, stream } = await peek(withLineFeeds(stream), headBytes));
   const isDeclared = reader.form.format !== undefined || reader.form.fields !== undefined;
   if (isDeclared || !nativeLineStart.test(head.toString('latin1', 0, 200))) {
     const { formatOf } = await import('./detectFormat.ts');
-    const format = formatOf(previewText(head), reader.form);
+    const format = formatOf(previewText(new LineEndConverter().convert(head)), reader.form);
     if (format !== 'lines') {
       const { readForeign } = await import('./foreign/foreignHistory.ts');
       const selection = history === undefined ? {} : { history };
-      return readForeign(stream, format, { name, recover, reader, ...selection });
+      // In these formats, a quoted value may contain a carriage return, which must stay as it is.
+      const hasRawValues = format === 'csv' || format === 'edn';
+      if (hasRawValues && !head.includes('\n') && head.subarray(0, -1).includes('\r'))
+        throw new HistoryError(`${name}: lines end with a carriage return alone: use LF or CRLF`);
+      const bytes = hasRawValues ? stream : withLineFeeds(stream);
+      return readForeign(bytes, format, { name, recover, reader, ...selection });
     }
   }
   checkSingleHistory(history, name);
   const isBlank = previewText(head).trim() === '';
   if (!isBlank) checkNotJepsen(reader.form, name);
-  await readLines(reader, stream, name);
+  await readLines(reader, withLineFeeds(stream), name);
   return undefined;
 }
 
