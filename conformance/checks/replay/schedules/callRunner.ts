@@ -26,6 +26,9 @@ export interface RunEvent {
 export const requestsIn = (events: readonly RunEvent[]): StoreCall[] =>
   events.flatMap(({ held }) => (held?.pause.kind === 'before' ? held.pause.storeCall : []));
 
+export const isOutsideSql = ({ method, choices }: StoreCall): boolean =>
+  method !== 'query' && !choices;
+
 type MoveOfCall = Extract<Move, { call: unknown }>;
 
 /** How long a contested call may outlast the others in real time before it counts as blocked. */
@@ -51,7 +54,7 @@ export class CallRunner<S> {
 
   /** `patienceMs` is the real time to wait for a call that must return. */
   constructor(
-    private readonly session: Session<S>,
+    readonly session: Session<S>,
     private readonly policy: SchedulePolicy<S>,
     private readonly patienceMs: number,
     isDetailed: boolean,
@@ -265,6 +268,10 @@ export class CallRunner<S> {
       isAnswered = true;
       realTimers.clearTimeout(timer);
     });
+  }
+
+  async observe(): Promise<Int32Array | undefined> {
+    return (await this.ask(() => this.session.observe()))?.slice();
   }
 
   /**

@@ -1,8 +1,12 @@
-/** Adds to an action's traits what one of its calls has done while it ran alone. */
+/** Adds to the policy what a run shows about the code: traits, restarts and variables in memory. */
 import type { ScheduledCall } from './callControl.ts';
+import { requestsIn, type CallRunner } from './callRunner.ts';
 import type { SchedulePolicy } from './policy.ts';
 
-/** The policy decides by these, so they must not change during a systematic search. */
+/**
+ * Adds to an action's traits what one of its calls has done while it ran alone. The policy decides
+ * by these, so they must not change during a systematic search.
+ */
 export function learnTraits<S>(
   policy: SchedulePolicy<S>,
   call: ScheduledCall,
@@ -34,4 +38,68 @@ export function noteAwaits<S>(policy: SchedulePolicy<S>, call: ScheduledCall): v
     traits.awaitsRealIo ||= call.awaitedRealIo;
   }
   if (!call.advancesTime) traits.unawaitedMethod ??= call.unawaitedMethod;
+}
+
+export function watchReplacements<S>(policy: SchedulePolicy<S>, runner: CallRunner<S>): void {
+  policy.replacements.watch(runner.session.instance.subject, () => {
+    const call = runner.current;
+    return call && policy.actionOf(call.label);
+  });
+}
+
+export function noteStoreCalls<S>(policy: SchedulePolicy<S>, { events }: CallRunner<S>): void {
+  for (const event of events)
+    for (const { site } of requestsIn([event]))
+      policy.replacements.noteStoreCall(policy.actionOf(event.call.label), site);
+}
+
+/** Notes the I/O that a finished run has met, and which of `calls` have left a timer behind. */
+export function learnFromEnd<S>(
+  policy: SchedulePolicy<S>,
+  runner: CallRunner<S>,
+  calls: readonly ScheduledCall[],
+): void {
+  policy.observed.hasRealIo ||= runner.hasSeenRealIo;
+  policy.observed.hasExternalStore ||= runner.runtime?.hasExternalStore === true;
+  for (const call of calls)
+    policy.traitsOf(call.label).leavesTimer ||= runner.runtime!.clock.hasTimerOf(call);
+}
+
+export function noteInterleaving<S>(policy: SchedulePolicy<S>, { open }: CallRunner<S>): void {
+  const pausedCount = open.filter(({ held }) => held.length > 0).length;
+  const isQueued = (call: ScheduledCall): boolean =>
+    call.isWaiting && !call.hasPaused && policy.traitsOf(call.label).usesStore === true;
+  policy.observed.hasInterleaved = pausedCount > 1;
+  policy.observed.hasQueued ||= pausedCount === 1 && open.some(isQueued);
+}
+
+/** To be called after each move, with the calls of the current episode. */
+export type MemoryWatch = (calls: readonly ScheduledCall[]) => Promise<void>;
+
+/** Attributes a change of the state to memory if `action` made it outside the store. */
+export function watchMemory<S>(
+  policy: SchedulePolicy<S>,
+  runner: CallRunner<S>,
+  action: string,
+): MemoryWatch {
+  // The state before the next move, if it could be observed and no store call was running.
+  let watchedRow: Int32Array | undefined = runner.session.row.slice();
+  let watchedEvents = 0;
+  return async (calls) => {
+    const before = watchedRow;
+    // The state in the middle of a call need not be a TLA+ value.
+    const row = await runner.observe().catch(() => undefined);
+    const isStoreBusy = calls.some(({ runningStoreCalls }) => runningStoreCalls > 0);
+    watchedRow = isStoreBusy ? undefined : row;
+    const isInStore = runner.events
+      .slice(watchedEvents)
+      .some(
+        ({ type, held }) => type === 'resume' && ['before', 'commit'].includes(held!.pause.kind),
+      );
+    watchedEvents = runner.events.length;
+    const call = runner.current;
+    if (row === undefined || before === undefined || isInStore || call === undefined) return;
+    if (policy.actionOf(call.label) !== action) return;
+    for (const [i, id] of row.entries()) if (id !== before[i]) policy.observed.memoryColumns.add(i);
+  };
 }

@@ -26,10 +26,10 @@ export function scheduleFailure<S>(
 ): ReplayFailure {
   const describer = new FailureDescriber(context, run);
   const hints = choiceHints(run);
-  const isStop = 'report' in mismatch ? hasStopped(run) : run.recovery.hasRejectedStop;
+  const isStop = 'report' in mismatch ? hasStopped(run) : run.judge.recovery.hasRejectedStop;
   if (isStop && context.policy.declared.recovers === undefined)
     hints.push('if the code may stop serving after a fault, set `overlap: { recovers: false }`');
-  if (run.hasRetriedInVain) hints.push('a retry of the call does not repair this');
+  if (run.judge.hasRetriedInVain) hints.push('a retry of the call does not repair this');
   hints.push(...waitHints(context, run));
   let failure: ReplayFailure;
   if ('report' in mismatch) failure = describer.describeRun(mismatch.report, saved, path);
@@ -171,7 +171,7 @@ class FailureDescriber<S> {
       'rejection' in mismatch
         ? { ...mismatch.rejection, ...request }
         : this.plainRejection(call!, mismatch.row!);
-    return failureOf(driver.locator, { location, nodes, row: this.run.rowBefore }, rejection);
+    return failureOf(driver.locator, { location, nodes, row: this.run.judge.rowBefore }, rejection);
   }
 
   private plainRejection({ label, choice, result }: ScheduledCall, row: Int32Array): RejectedStep {
@@ -182,7 +182,7 @@ class FailureDescriber<S> {
     const performed =
       typeof answer === 'string' ? driver.outcome(bound, answer).label : bound.label;
     const nodes = this.episode.starts.map(({ node }) => node);
-    const isStateUnchanged = driver.reader.equal(row, this.run.rowBefore, 0);
+    const isStateUnchanged = driver.reader.equal(row, this.run.judge.rowBefore, 0);
     if (answer === false && isStateUnchanged) {
       const edge = this.context.policy.edgeOf(label, nodes[0]!);
       return { ...missingEdge(graph, edge!), refused: [callText(graph, performed)] };
