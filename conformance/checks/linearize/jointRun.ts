@@ -7,6 +7,7 @@
  * - Files pass without a gap only if they pass both apart and together.
  * - A file's violation stands unless the files pass together.
  */
+import type { CompatibleGroup } from '../../base/collections/compatibleGroups.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { printable } from '../../base/text/printable.ts';
@@ -54,7 +55,7 @@ export async function checkJointRun(
 
 /** `parts` are those of the `results` that may be one run. */
 async function checkParts(
-  parts: readonly CheckedFile[],
+  { members: parts, isClique }: CompatibleGroup<CheckedFile>,
   results: readonly CheckedFile[],
   options: RunOptions,
   checkMerged: CheckMerged,
@@ -64,6 +65,7 @@ async function checkParts(
   if (files.length < 2) return unchanged;
   const hasViolation = parts.some(({ verdict }) => verdict === 'violation');
   const passApart = parts.every((each) => verdictBeforePolicy(each) === 'ok');
+  if (!isClique) return { results, runGaps: passApart ? [unknownRunsGap(files)] : [] };
   if (!passApart && !parts.some(mayNeedOthers)) return unchanged;
   let merged: CheckedFile;
   try {
@@ -100,6 +102,13 @@ const slowdownMax = 10;
 function defaultLimitMs(parts: readonly CheckedFile[]): number {
   const apartMs = 1000 * parts.reduce((sum, { seconds }) => sum + seconds, 0);
   return Math.max(limitMsMin, slowdownMax * apartMs);
+}
+
+function unknownRunsGap(files: readonly string[]): Gap {
+  const text = `the ${files.length} histories are not all one run, but some of them may be`;
+  const next =
+    'Pass --separate if each file is a run of its own. Otherwise check the files of each run with --merge.';
+  return gap('separate-files', text, { next });
 }
 
 function unmergeableGap(files: readonly string[], { message }: Error): Gap {

@@ -5,7 +5,7 @@
  * of their files that share a client are therefore separate runs, unless one continues where the other
  * ends. Other recorders may give the clients of several nodes the same names.
  */
-import { groupBy } from '../../base/collections/groupBy.ts';
+import { compatibleGroups, type CompatibleGroup } from '../../base/collections/compatibleGroups.ts';
 import type { Columns, Span } from './columns.ts';
 
 /** What a history shows about the run that it may be a part of. */
@@ -42,20 +42,16 @@ interface MaybePart {
   readonly runPart?: RunPart | undefined;
 }
 
-/** The groups that may each be one run. A history that excludes another is in none. */
+/** Unless a group is a clique, some of its histories are separate runs, and others may not be. */
 export function possibleRuns<History extends MaybePart>(
   histories: readonly History[],
-): History[][] {
+): CompatibleGroup<History>[] {
   const parts = histories.filter(({ runPart }) => runPart !== undefined);
-  const families = [...groupBy(parts, ({ runPart }) => runPart!.family).values()];
-  return families.map((family) =>
-    family.filter((each) =>
-      family.every((other) => other === each || mayShareRun(each.runPart!, other.runPart!)),
-    ),
-  );
+  return compatibleGroups(parts, (a, b) => mayShareRun(a.runPart!, b.runPart!));
 }
 
 function mayShareRun(a: RunPart, b: RunPart): boolean {
+  if (a.family !== b.family) return false;
   const comparisons = (['time', 'index'] as const)
     .map((field) => areSuccessive(a.spans?.[field], b.spans?.[field]))
     .filter((each) => each !== undefined);

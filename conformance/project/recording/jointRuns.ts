@@ -5,6 +5,7 @@
  * headers contradict each other, or if one is a trace of states, which describes a whole system.
  * Times tell nothing: one process may well start after another has written its last line.
  */
+import { compatibleGroups } from '../../base/collections/compatibleGroups.ts';
 import { ValueTable } from '../../tla/value/table.ts';
 import { sharedProcess } from './processNames.ts';
 import type { Recording, Values } from './recording.ts';
@@ -23,21 +24,11 @@ export function findJointRuns(runs: readonly Run[]): JointRuns[] {
   const table = new ValueTable();
   const mayBeOne = (a: number, b: number): boolean =>
     runs[a]!.every((x) => runs[b]!.every((y) => mayShareRun(x, y, table)));
-  const remaining = new Set([...runs.keys()].filter((i) => mayBePart(runs[i]!)));
-  const found: JointRuns[] = [];
-  for (const first of remaining) {
-    remaining.delete(first);
-    const indexes = [first];
-    for (const member of indexes) {
-      const partners = [...remaining].filter((other) => mayBeOne(member, other));
-      for (const partner of partners) remaining.delete(partner);
-      indexes.push(...partners);
-    }
-    if (indexes.length === 1) continue;
-    const mayAllBeOne = indexes.every((a) => indexes.every((b) => a >= b || mayBeOne(a, b)));
-    found.push({ indexes: indexes.toSorted((a, b) => a - b), mayAllBeOne });
-  }
-  return found;
+  const parts = [...runs.keys()].filter((i) => mayBePart(runs[i]!));
+  return compatibleGroups(parts, mayBeOne).map(({ members, isClique }) => ({
+    indexes: members,
+    mayAllBeOne: isClique,
+  }));
 }
 
 const mayBePart = (run: Run): boolean =>

@@ -164,6 +164,14 @@ it("finds a stale read in the file of another of Porcupine's clients", async () 
   expect(gapsOf(result)).toContain('separate-files');
 });
 
+it("does not pass two parts of one of Jepsen's runs because a third file repeats a client", async () => {
+  const staleReader = jepsenCall(1, 'read', null, 'time', 4);
+  const files = save([jepsenWriter('time'), staleReader, jepsenWriter('time')]);
+  const options = { model: 'register' };
+  expect(gapsOf(await linearizeFiles(files, options))).toContain('separate-files');
+  expect((await linearizeFiles(files, { ...options, separate: true })).verdict).toBe('ok');
+});
+
 it('merges the parts of a run beside a whole one', async () => {
   const result = await linearizeFiles(save([writer, jepsenRun(1), [get(2, 30, null)]]), {});
   expect(gapsOf(result)).toContain('separate-files');
