@@ -15,6 +15,7 @@ import { mergeRun, mergeRuns, type MergedTrace } from '../../project/recording/m
 import { asSequential } from '../../project/recording/processOrder.ts';
 import type { Recording } from '../../project/recording/recording.ts';
 import type { RepeatedLogs } from '../../project/recording/resentRecords.ts';
+import { joinParts, rotationOrders } from '../../project/recording/rotatedLogs.ts';
 import { rejectionLine } from '../../results/rejectionSummary.ts';
 import type { DecodedRun } from './decodeRun.ts';
 import { isMatched, type TraceResult } from './verdict.ts';
@@ -90,10 +91,13 @@ async function judgeReading(reading: OtherReading, judge: Judge): Promise<Judged
   }
 }
 
-/** Several readings of a run may share a gap. */
+/** Several readings of a run may share a gap, or ask the same question about its files. */
 function withGap(result: TraceResult, added: Gap): TraceResult {
   const { gaps = [] } = result;
-  return gaps.includes(added) ? result : { ...result, gaps: [...gaps, added] };
+  const isRepeated = gaps.some(
+    (each) => each === added || (each.id === 'separate-files' && added.id === each.id),
+  );
+  return isRepeated ? result : { ...result, gaps: [...gaps, added] };
 }
 
 /** The gap is fatal, since accepting it would let a run pass that may have been rightly rejected. */
@@ -103,17 +107,20 @@ function undecided(result: TraceResult, condition: string, next: string): TraceR
   return withGap(rest, gap('undecided', text, { next }));
 }
 
+function listed(recordings: readonly Recording[]): string {
+  const files = recordings.map(({ file }) => file);
+  return files.length > 2 ? `${files[0]} and ${files.length - 1} other files` : files.join(' and ');
+}
+
 export function jointReading(
   { indexes, mayAllBeOne }: JointRuns,
   runs: readonly (readonly Recording[])[],
 ): OtherReading {
   const recordings = indexes.flatMap((i) => runs[i]!);
-  const files = recordings.map(({ file }) => file);
-  const listed =
-    files.length > 2 ? `${files[0]} and ${files.length - 1} other files` : files.join(' and ');
+  const files = listed(recordings);
   const text = mayAllBeOne
-    ? `${listed} pass as separate runs, but no match was found for them as one run`
-    : `${listed} pass as separate runs, but some of them may be one run`;
+    ? `${files} pass as separate runs, but no match was found for them as one run`
+    : `${files} pass as separate runs, but some of them may be one run`;
   const mergeAdvice = recordings.some(({ isRenamed }) => isRenamed)
     ? 'If they are one run, remove the common `process` from the mapping and pass --merge, or join the parts of one log. Otherwise pass --separate.'
     : 'Pass --merge if they are one run, and --separate if they are not. A "run" in each header says the same.';
@@ -129,9 +136,27 @@ export function jointReading(
     indexes,
     read,
     gap: gap('separate-files', text, { next }),
-    condition: `${listed} are one run`,
+    condition: `${files} are one run`,
     stallMax: jointStallMax,
   };
+}
+
+/** For logs that a mapping reads. A recording has a header, and so continues no other file. */
+export function rotatedReadings(
+  { indexes, mayAllBeOne }: JointRuns,
+  runs: readonly (readonly Recording[])[],
+): OtherReading[] {
+  if (!mayAllBeOne) return [];
+  const logs = indexes.flatMap((i) => runs[i]!);
+  const text = `${listed(logs)} pass as separate runs, but may be parts of one log, and fail one after another`;
+  const next =
+    'If they are parts of one log, join them into one file, oldest first. Pass --separate if they are separate runs, and --merge if they are the processes of one.';
+  const doubt = gap('separate-files', text, { next });
+  return rotationOrders(logs).map((parts) => ({
+    indexes,
+    read: () => mergeRun([joinParts(parts)]),
+    gap: doubt,
+  }));
 }
 
 export const isResendingDoubt = ({ id }: Gap): boolean => id === 'repeated-span';

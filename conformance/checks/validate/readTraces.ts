@@ -40,6 +40,7 @@ import {
   isResendingDoubt,
   jointReading,
   repeatedReading,
+  rotatedReadings,
   type OtherReading,
 } from './otherReadings.ts';
 
@@ -111,6 +112,8 @@ export async function readTraces(
   const joint = separate ? [] : findJointRuns(runs);
   const traces = mergeRuns(runs);
   const readings = joint.map((each) => jointReading(each, runs));
+  if (options.map !== undefined)
+    readings.push(...joint.flatMap((each) => rotatedReadings(each, runs)));
   if (traces.some(({ gaps }) => gaps?.some(isResendingDoubt))) {
     for (const doubtful of ['resent', 'distinct'] as const) {
       const others = await readRuns(paths, { ...options, doubtful }, hash);
