@@ -5,6 +5,7 @@ import { withModelFindings } from '../../checks/replay/findings.ts';
 import { judgeAsListed } from '../../checks/replay/judgeAsListed.ts';
 import { rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { problemText } from '../../report/text/problemText.ts';
+import { partialRunGaps } from './codeCoverageTest.ts';
 import { assertConcluded } from './conclusion.ts';
 import { graphSettingsFor, modelGraph } from './modelGraph.ts';
 import { assertPassed, causesText, replayInThisThread, suiteSettings } from './replayTests.ts';
@@ -66,7 +67,7 @@ export async function checkConformance(
   if (run.failures.every(({ kind }) => kind === 'empty')) assertPassed(run);
   if (run.verdict === 'ok' && !isNegated) {
     const { claims, gaps } = withModelFindings(run.findings, model.findings);
-    const found = { claims, gaps: [...gaps, ...code.loadingGaps] };
+    const found = { claims, gaps: [...gaps, ...code.loadingGaps, ...partialRunGaps(policy)] };
     const listed = { binding, path: code.path, files };
     const findings = await judgeAsListed(found, policy, listed, await graphSettingsFor(files));
     assertConcluded(`${binding.name} on ${name}`, findings, policy);

@@ -178,6 +178,32 @@ conformanceSuite(lock, { histories: 'kv' });
   180_000,
 );
 
+it.skipIf(!hasJava)(
+  'fails a strict project on a branch that never ran, by value and by path',
+  async () => {
+    const test = `import { conformanceSuite } from 'bisim/vitest';
+import { lock } from './lockBinding.ts';
+const options = { gaps: { strict: true } };
+conformanceSuite(lock, options);
+conformanceSuite('./lockBinding.ts', options);
+`;
+    write('test/strict.test.ts', test);
+    const guard = 'if (client === "root") return lock;';
+    const source = exampleFiles['src/lock.ts']!;
+    write('src/lock.ts', source.replace(/function ask\(.*\n/, `$&  ${guard}\n`));
+    try {
+      const { stdout, stderr } = await waitForExit(startVitest(['run', 'strict']));
+      expect(stdout.match(/× .* every branch of the code has run/g)).toHaveLength(2);
+      expect(stdout).toMatch(/Tests +2 failed/);
+      expect(stderr).toContain('[unrun-code] 1 branch of src/lock.ts never ran');
+    } finally {
+      rmSync(path('test/strict.test.ts'));
+      write('src/lock.ts', source);
+    }
+  },
+  180_000,
+);
+
 describe.skipIf(!hasJava)('in guided mode', () => {
   it('passes correct code as not exhaustive, and shows the shrunk failure of faulty code', async () => {
     const test = `import { conformanceSuite } from 'bisim/vitest';

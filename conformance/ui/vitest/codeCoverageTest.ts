@@ -1,0 +1,73 @@
+/**
+ * Gives a suite the demand of `strict` that every branch of the code runs. A suite's own replay
+ * cannot measure that, since its code is loaded already, so a last test replays the binding's file
+ * as `bisim replay` does.
+ */
+import { dirname, resolve } from 'node:path';
+import { gap, type Gap } from '../../base/verdict/findings.ts';
+import type { GapId } from '../../base/verdict/gapKinds.ts';
+import { isStrict, type GapPolicy } from '../../base/verdict/gapPolicy.ts';
+import { partialRunReason, readListing } from '../../project/config/codeScope.ts';
+import { assertOk } from '../library/assertOk.ts';
+import { replayBinding } from '../library/replayBinding.ts';
+import { assertConcluded } from './conclusion.ts';
+import type { SuiteOptions } from './planSuite.ts';
+import { testTimeout, type Suite } from './replayTests.ts';
+import type { TestContext } from './suitePlan.ts';
+import type { TestedCode } from './testedCode.ts';
+
+/** The other gaps of the replay are those that the suite's own tests have judged. */
+const coverageGapIds: readonly GapId[] = [
+  'unrun-code',
+  'unmeasured-code',
+  'shadowed-source',
+  'unfinished',
+];
+
+/** What a strict project is told by a run that leaves the coverage to others. */
+export function partialRunGaps(policy: GapPolicy): Gap[] {
+  const details = { accepted: partialRunReason, next: 'Run bisim verify.' };
+  return isStrict(policy)
+    ? [gap('unmeasured-code', 'code coverage was not measured', details)]
+    : [];
+}
+
+/** Returns the file whose replay must cover the code, or else the gaps that say why there is none. */
+export async function findFileToMeasure(
+  { binding, path, from }: TestedCode,
+  { mode = 'edges' }: SuiteOptions,
+  policy: GapPolicy,
+): Promise<{ readonly file?: string; readonly gaps: readonly Gap[] }> {
+  if (!isStrict(policy) || mode !== 'edges') return { gaps: partialRunGaps(policy) };
+  // A value may rely on the test's mocks, so only a file that `verify` runs too can stand for it.
+  const file = path === from ? (await readListing(from)).bindings[0] : path;
+  if (file === undefined) {
+    const text = `${binding.name} was given as a value, so code coverage was not measured`;
+    const next = 'Pass the path of the binding to `conformanceSuite`.';
+    return { gaps: [gap('unmeasured-code', text, { next })] };
+  }
+  return (await readListing(file)).hasOthers
+    ? { gaps: partialRunGaps(policy) }
+    : { file, gaps: [] };
+}
+
+export function registerCodeCoverageTest(suite: Suite, file: string, from: string): void {
+  const { plan, binding, options, policy, timeoutMs } = suite;
+  const { model, seed, steps, checker } = options;
+  const test = async ({ signal, skip }: TestContext): Promise<void> => {
+    if (plan.hasFailed) skip('another test of this suite has failed');
+    const given = Object.entries({ seed, steps, checker }).filter(([, each]) => each !== undefined);
+    const outcome = await replayBinding(file, {
+      ...Object.fromEntries(given),
+      config: model && resolve(dirname(from), model),
+      gaps: policy,
+      timeoutMs,
+      signal,
+    });
+    const { verdict, claims = [], gaps = [] } = outcome.report;
+    if (verdict === 'violation') assertOk(outcome);
+    const findings = { claims, gaps: gaps.filter(({ id }) => coverageGapIds.includes(id)) };
+    assertConcluded(binding.name, findings, policy);
+  };
+  plan.add('every branch of the code has run', test, testTimeout(timeoutMs));
+}
