@@ -65,8 +65,7 @@ export class FieldHistory {
   /** The fields whose rows this one may refer to. There is none if a counter of its own could fill it. */
   readonly targetsOf: (field: string) => readonly string[] = cached((field) => {
     const course = this.#courseOf(field);
-    const mayBeOwnId = isSerial(course) && !this.isRaisedInPlace(field);
-    if (new Set(course.flat(2)).size < 2 || mayBeOwnId) return [];
+    if (new Set(course.flat(2)).size < 2 || isSerial(course)) return [];
     const fields = new Set(this.#runs.flat().flatMap((moment) => [...moment.keys()]));
     const includes = (target: Course): boolean =>
       course.every((run, i) =>

@@ -29,11 +29,14 @@ export function misdirectedPlaces(
     if (targets.length === 0) return false;
     if (![field, ...targets].some((each) => renamedFields.has(each))) return false;
     const keepsRows = (source: string, target: string): boolean => {
+      // Rows may all look alike, so an id that was not renamed tells them apart too.
+      const identityOf = (row: Occurrence): string =>
+        renamedFields.has(target) ? rowText(row) : `${row.value} ${rowText(row)}`;
       const [ours, theirs] = sides.map((numbers) => {
         const ids = (numbers.get(field) ?? []).filter((each) => rowText(each) === source);
         const rows = numbers.get(target) ?? [];
         const named = ids.map((id) => rows.find(({ value }) => `${value}` === `${id.value}`));
-        return named.map((row) => (row === undefined ? '' : rowText(row))).sort();
+        return named.map((row) => (row === undefined ? '' : identityOf(row))).sort();
       });
       return ours!.join() === theirs!.join() && (targets.includes(target) || !ours!.includes(''));
     };
@@ -51,7 +54,7 @@ export function misdirectedPlaces(
   return [...sides[0].keys()].filter((field) => mayBeId(field) && isMisdirected(field));
 }
 
-/** Returns the `renamed` places whose number names no row, only rises in sequential runs, and is lower in the race. */
+/** Returns the `renamed` places whose number only rises in sequential runs, and is lower in the race. */
 export function loweredPlaces(
   history: FieldHistory,
   pairs: readonly Pair[],
@@ -62,9 +65,9 @@ export function loweredPlaces(
     const numbers = numbersIn(history, states, side).get(history.fieldOf(name)) ?? [];
     return highestOf(numbers.map(({ value }) => String(value)));
   };
-  const isCount = (name: string): boolean =>
-    history.isRaisedInPlace(name) && history.targetsOf(history.fieldOf(name)).length === 0;
-  return [...renamed].filter((name) => isCount(name) && highestAt(name, 1) < highestAt(name, 2));
+  return [...renamed].filter(
+    (name) => history.isRaisedInPlace(name) && highestAt(name, 1) < highestAt(name, 2),
+  );
 }
 
 function numbersIn(history: FieldHistory, pairs: readonly Pair[], side: 1 | 2): Numbers {

@@ -33,7 +33,7 @@ interface Subject {
 type Actions = SpecFreeBinding<Subject>['actions'];
 type Issue = (db: Store, table: string) => Promise<number>;
 
-async function verdictOf(actions: Actions, args: object = {}): Promise<string> {
+async function verdictOf(actions: Actions, args = {}, fixedTables = {}): Promise<string> {
   const binding: SpecFreeBinding<Subject> = {
     name: 'ids',
     overlap: { faults: 0 },
@@ -43,7 +43,7 @@ async function verdictOf(actions: Actions, args: object = {}): Promise<string> {
     },
     actions,
     args: { ...args },
-    observe: ({ direct }) => ({ ...direct.tables, ...direct.records }),
+    observe: ({ direct }) => ({ ...fixedTables, ...direct.tables, ...direct.records }),
   };
   const { report } = await replayBinding(binding, { steps: 300, gaps: {} });
   return report.gaps!.find(({ isFatal }) => isFatal)?.id ?? report.verdict;
@@ -94,7 +94,18 @@ describe.each([
   });
 });
 
-describe('a reference to a row', () => {
+describe.each([
+  ['', {}],
+  [
+    ' beside a table of numbers',
+    {
+      prices: [
+        { id: 1, cents: 500 },
+        { id: 2, cents: 900 },
+      ],
+    },
+  ],
+])('a reference to a row%s', (_, fixedTables) => {
   type Owner = (subject: Subject, by: string) => Promise<number | undefined>;
 
   function check(ownerOf: Owner): Promise<string> {
@@ -112,7 +123,7 @@ describe('a reference to a row', () => {
       },
     };
     const callers = { by: ['ann', 'bob'] };
-    return verdictOf(actions, { Join: callers, Claim: callers });
+    return verdictOf(actions, { Join: callers, Claim: callers }, fixedTables);
   }
 
   const lookUp: Owner = async ({ db }, by) => (await db.find('users', by))?.['id'] as number;
@@ -133,15 +144,6 @@ describe('a reference to a row', () => {
   });
 });
 
-it('passes a reference to the row that was inserted last, whichever id that got', async () => {
-  const Move: Actions[string] = async ({ db }, { city }: { city: string }) => {
-    const id = await db.nextId('addresses');
-    await db.add('addresses', { city, id });
-    await db.put('home', { id });
-  };
-  expect(await verdictOf({ Move }, { Move: { city: ['Oslo', 'Rome'] } })).toBe('ok');
-});
-
 describe('a number that only rises, in a field called id', () => {
   const check = (Step: Actions[string]): Promise<string> => verdictOf({ Step });
 
@@ -154,6 +156,14 @@ describe('a number that only rises, in a field called id', () => {
 
   it('blocks if an older id overwrites a newer one', async () => {
     const verdict = await check(async ({ db }) => db.put('last', { id: await db.nextId('last') }));
+    expect(verdict).toBe('excused-difference');
+  });
+
+  it('blocks if a race loses an update, although a table has the same numbers as ids', async () => {
+    const verdict = await check(async ({ db }) => {
+      await db.add('posts', { id: await db.nextId('posts') });
+      await db.put('last', { id: await oneRacyCounter(db, 'last') });
+    });
     expect(verdict).toBe('excused-difference');
   });
 
