@@ -43,7 +43,7 @@ export function noteAwaits<S>(policy: SchedulePolicy<S>, call: ScheduledCall): v
 export function watchReplacements<S>(policy: SchedulePolicy<S>, runner: CallRunner<S>): void {
   policy.replacements.watch(runner.session.instance.subject, () => {
     const call = runner.current;
-    return call && policy.actionOf(call.label);
+    return call && { action: policy.actionOf(call.label), hasReturned: call.open !== undefined };
   });
 }
 

@@ -11,16 +11,17 @@
  * a doubt (`doubts.ts`).
  */
 import { types } from 'node:util';
-import {
-  captureSite,
-  functionOf,
-  placesOf,
-  type CallSite,
-} from '../../../base/runtime/callSites.ts';
+import { captureSite, placesOf, type CallSite } from '../../../base/runtime/callSites.ts';
 import { thread } from '../../../base/runtime/storeHost.ts';
-import { filesLoadedFor } from '../../../base/userCode/loadModule.ts';
+import { filesLoadedFor, originalOf } from '../../../base/userCode/loadModule.ts';
 
 type Accessor = (...args: never[]) => unknown;
+
+export interface RunningAction {
+  readonly action: string;
+  /** Whether its function has returned a result or a promise. */
+  readonly hasReturned: boolean;
+}
 
 export class Replacements {
   readonly #actions = new Set<string>();
@@ -31,7 +32,7 @@ export class Replacements {
   /** The actions that call a store from any file. */
   readonly #storeUsers = new Set<string>();
 
-  constructor(private readonly binding: object) {}
+  constructor(private readonly binding: { readonly actions: Readonly<Record<string, unknown>> }) {}
 
   /** Undefined if the action replaces nothing. */
   readingOf(action: string): 'restart' | 'restart or code' | undefined {
@@ -56,15 +57,16 @@ export class Replacements {
   }
 
   /** Intercepts the replacement of the instances in what `start` has returned. */
-  watch(subject: unknown, runningAction: () => string | undefined): void {
+  watch(subject: unknown, runningAction: () => RunningAction | undefined): void {
+    const { actions } = originalOf(this.binding);
     const onReplacement: OnReplacement = (owner, accessor) => {
-      const action = runningAction();
-      const site = captureSite(accessor);
-      const [place, caller] = placesOf(site);
-      if (action === undefined || !this.isBindingFile(place?.file)) return;
+      const running = runningAction();
+      const [place, caller] = placesOf(captureSite(accessor));
+      if (running === undefined || !this.isBindingFile(place?.file)) return;
+      const { action, hasReturned } = running;
       this.#actions.add(action);
-      // After an await, the stack may have lost the action that called a function.
-      const isOtherFunction = (functionOf(site) ?? action) !== action;
+      // Only an async function continues after it has returned.
+      const isOtherFunction = hasReturned && !types.isAsyncFunction(actions[action]);
       if (isOtherFunction || this.isBindingFile(caller?.file) || hasAsyncMethod(owner))
         this.#indirectActions.add(action);
     };

@@ -85,6 +85,10 @@ async function compact(system: System): Promise<void> {
 
 describe.each<[string, Action]>([
   ['a function that has awaited another file', (system) => compact(system)],
+  [
+    'a callback of a promise',
+    (system) => rewrite(system.store).then(() => void (system.client = new Client(system.store))),
+  ],
   ['an action that calls the store itself', losesUpdate],
   ['a function that the action calls', (system) => reconnect(system)],
 ])('a replacement in %s', (_, action) => {
@@ -120,6 +124,17 @@ it('runs an action alone that only replaces the instance', async () => {
     system.client = new Client(system.store);
   });
   expect(verdict).toBe('ok');
+  expect(gaps).toContainEqual(expect.objectContaining({ id: 'calls-not-overlapped' }));
+});
+
+it('runs an action alone that replaces the instance after another file has used the store', async () => {
+  const add = compileFunction('return store.add()', ['store'], { filename: 'service.js' });
+  const { gaps } = await check(async (system) => {
+    await add(system.store)
+      .then(() => add(system.store))
+      .then(() => add(system.store));
+    system.client = new Client(system.store);
+  });
   expect(gaps).toContainEqual(expect.objectContaining({ id: 'calls-not-overlapped' }));
 });
 
