@@ -159,7 +159,9 @@ export function modelFindings(
   const { options, original, model } = context;
   const subject = subjectOf(options.files);
   const common = { subject, ...reachOf(search, context, gaps) };
-  const undecided = gaps.filter(({ id }) => id === 'unchecked-liveness').map(({ name }) => name);
+  const undecided = gaps
+    .filter(({ id }) => id === 'unchecked-liveness' || id === 'unchecked-property')
+    .map(({ name }) => name);
   const checked = propertyNames(model.cfg).filter(
     (name) => !unchecked.includes(name) && !undecided.includes(name),
   );

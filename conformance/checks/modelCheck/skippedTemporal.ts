@@ -13,19 +13,21 @@ export interface PartialSearch {
   readonly title: string;
   /** How to have the whole property checked. */
   readonly next: string;
+  /** Set for TLC, which treats `[]P` under \A, LET or a call as it treats liveness. */
+  readonly skipsScoped?: boolean;
 }
 
 /** The list is empty if the search evaluates the whole property. */
 export function skippedTemporalGaps(
   name: string,
   { syntax, cfg }: { readonly syntax: SpecSyntax; readonly cfg: Cfg },
-  { title, next }: PartialSearch,
+  { title, next, skipsScoped }: PartialSearch,
 ): Gap[] {
   const text = `${title} does not check the temporal part of ${name}`;
   const { required, unsupported, hasLiveness } = safetyPartsOf(syntax, cfg, name);
   const skipped = required.filter(
     ({ kind, nesting }) =>
-      nesting === 'conditional' || (nesting === 'scoped' && kind === 'initial'),
+      nesting === 'conditional' || (nesting === 'scoped' && (skipsScoped || kind === 'initial')),
   );
   if (unsupported.length === 0 && skipped.length === 0)
     return hasLiveness ? [gap('unchecked-liveness', text, { name })] : [];

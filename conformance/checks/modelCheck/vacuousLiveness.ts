@@ -8,6 +8,7 @@ import type { CheckContext, ModelResult } from './checkTypes.ts';
 import { isModelProblem, modelSource } from './engineSearch.ts';
 import { SpecTerms } from './lint/modelTerms.ts';
 import { isMachineClosed } from './machineClosure.ts';
+import { skippedTemporalGaps, type PartialSearch } from './skippedTemporal.ts';
 
 /** `checkProperty` checks the model for one temporal formula. */
 export async function findVacuousLiveness(
@@ -23,7 +24,12 @@ export async function findVacuousLiveness(
   if (name === undefined || properties.length === 0 || (isSatisfiable && !isSample)) return [];
   // Any fair behaviour violates `<>FALSE`, but TLC rejects a temporal formula without a variable.
   const { search } = await checkProperty(`<>(${name} # ${name})`);
-  if (search.verdict === 'violation' || search.kind === 'doubtful') return [];
+  const skipped = isSample
+    ? properties.flatMap((property) => skippedTemporalGaps(property, { syntax, cfg }, simulation))
+    : [];
+  // One fair loop does not excuse a safety property, which may be false in a behaviour without one.
+  if (search.verdict === 'violation' || search.kind === 'doubtful')
+    return skipped.filter(({ id }) => id !== 'unchecked-liveness');
   if (search.verdict !== 'ok')
     return [gap('vacuous-liveness', 'the search for a fair behaviour has no verdict')];
   if (!isSample) return [vacuousLivenessGap()];
@@ -32,11 +38,19 @@ export async function findVacuousLiveness(
     'Raise the depth of the simulation, or search all states. To check safety alone, take the property out of the cfg.';
   if (!isSatisfiable)
     return [gap('vacuous-liveness', `liveness holds vacuously: ${text}`, { next })];
-  // If fair behaviours exist, a sample without one is an honest bound.
-  return properties.map((property) =>
-    gap('unchecked-liveness', `${property} was not checked: ${text}`, { name: property, next }),
+  // If fair behaviours exist, a sample without one is an honest bound on liveness.
+  return skipped.map((each) =>
+    each.id === 'unchecked-liveness'
+      ? { ...each, text: `${each.name} was not checked: ${text}`, next }
+      : each,
   );
 }
+
+const simulation: PartialSearch = {
+  title: 'a simulation',
+  next: 'Check it with a full search, and give the simulation a cfg without it.',
+  skipsScoped: true,
+};
 
 interface Fairness {
   /** The temporal properties that depend on it. */
