@@ -3,7 +3,8 @@
  * their own, such as a host, which only get a note. These would silently weaken the check:
  *
  * - A misspelling of a field that is absent, such as `Begin`.
- * - A field that resembles a variable, or an absent argument or time, such as `new_balance` or `end_ms`.
+ * - A field that resembles a variable or an absent argument, such as `new_balance`.
+ * - A field that may be an absent `begin` or `end`, such as `end_ms`.
  * - A field that holds such a variable or argument, at any depth.
  */
 import { isObject } from '../../base/collections/isObject.ts';
@@ -16,9 +17,6 @@ export type ParametersOf = (action: string) => readonly string[] | undefined;
 const namesMax = 50;
 const nameLengthMax = 60;
 const comparisonsMax = 1_000;
-/** What follows `begin` or `end` in a name such as `endTime` or `begin_ms`. */
-const timeSuffix =
-  /(?<=^begin|^end)(?:time|timestamp|ts|at)?(?:[mnu]?s|seconds|millis|micros|nanos)?$/;
 
 const labelOf = (name: string, where: string): string =>
   `\`${JSON.stringify(name.slice(0, nameLengthMax)).slice(1, -1)}\`${where}`;
@@ -74,6 +72,27 @@ function holdsAny(value: unknown, names: readonly string[]): boolean {
   return false;
 }
 
+/** `begin` or `end`, if a word of the name starts with it. */
+const sideOf = (name: string): string | undefined =>
+  (/(?<![a-z])(?:begin|end)/i.exec(name) ?? /Begin|End/.exec(name))?.[0].toLowerCase();
+
+/** Whether two unread fields make a pair, which shows times whatever their values are. */
+function hasBothSides(json: object, known: readonly string[]): boolean {
+  const sides = Object.keys(json)
+    .filter((name) => !known.includes(name))
+    .map(sideOf);
+  return sides.includes('begin') && sides.includes('end');
+}
+
+/** A number with or without a unit, a text with a date or a time of day, or a record of these. */
+function mayBeTime(value: unknown): boolean {
+  const parts: unknown[] = typeof value === 'object' ? Object.values(value ?? {}) : [value];
+  const time =
+    /^-?\d+(?:[.,]\d+)?(?:e[-+]?\d+| ?\p{L}*)$|\d{4}-\d\d-\d\d|(?<![\d.])\d\d?:\d\d(?!\d)/u;
+  const isTime = (part: unknown): boolean => typeof part !== 'object' && time.test(String(part));
+  return parts.length > 0 && parts.every(isTime);
+}
+
 export class UnreadFields {
   readonly #variables: readonly string[];
   readonly #significant = new Labels();
@@ -96,7 +115,9 @@ export class UnreadFields {
       if (known.includes(name)) continue;
       const label = labelOf(name, where);
       if (this.#significant.has(label)) continue;
-      if (holdsAny(value, ofSpec) || this.#isRelated(name, absent, ofSpec))
+      const isTime =
+        absent.includes(sideOf(name) ?? '') && (mayBeTime(value) || hasBothSides(json, known));
+      if (isTime || holdsAny(value, ofSpec) || this.#isRelated(name, absent, ofSpec))
         this.addSignificant(name, where);
       else this.#extras.add(label);
     }
@@ -112,9 +133,7 @@ export class UnreadFields {
   #isRelated(name: string, absent: readonly string[], ofSpec: readonly string[]): boolean {
     const comparison = `${name} ${absent.join()} ${ofSpec.join()}`;
     if (this.#unrelated.has(comparison)) return false;
-    const stem = spellingOf(name).replace(timeSuffix, '');
-    if (isSpeltLike(name, absent) || absent.includes(stem) || resemblesAny(name, ofSpec))
-      return true;
+    if (isSpeltLike(name, absent) || resemblesAny(name, ofSpec)) return true;
     if (this.#unrelated.size < comparisonsMax) this.#unrelated.add(comparison);
     return false;
   }
