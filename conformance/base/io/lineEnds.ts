@@ -21,3 +21,18 @@ export async function* withLineFeeds(chunks: AsyncIterable<Buffer>): AsyncIterab
   const converter = new LineEndConverter();
   for await (const chunk of chunks) yield converter.convert(chunk);
 }
+
+/** The last character of a line end that was not converted. */
+export const lineEnd: RegExp = /\n|\r(?!\r?\n)/g;
+
+/** Keeps the bytes as they are, but splits no line end, so that `lineEnd` applies to each chunk. */
+export async function* withWholeLineEnds(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  let held: Buffer = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    const bytes = held.length === 0 ? chunk : Buffer.concat([held, chunk]);
+    const end = bytes.length - (/\r*$/.exec(bytes.subarray(-2).toString())?.[0].length ?? 0);
+    held = Buffer.from(bytes.subarray(end));
+    yield bytes.subarray(0, end);
+  }
+  yield held;
+}

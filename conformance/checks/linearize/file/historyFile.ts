@@ -9,7 +9,7 @@
  */
 import { isAscii } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
-import { LineEndConverter, withLineFeeds } from '../../../base/io/lineEnds.ts';
+import { LineEndConverter, withLineFeeds, withWholeLineEnds } from '../../../base/io/lineEnds.ts';
 import { LineBlockSplitter, linesOfBlock } from '../../../base/io/lineRuns.ts';
 import { readHead } from '../../../base/io/readHead.ts';
 import type { Columns } from '../columns.ts';
@@ -121,9 +121,7 @@ export async function readInto(
       const selection = history === undefined ? {} : { history };
       // In these formats, a quoted value may contain a carriage return, which must stay as it is.
       const hasRawValues = format === 'csv' || format === 'edn';
-      if (hasRawValues && !head.includes('\n') && head.subarray(0, -1).includes('\r'))
-        throw new HistoryError(`${name}: lines end with a carriage return alone: use LF or CRLF`);
-      const bytes = hasRawValues ? stream : withLineFeeds(stream);
+      const bytes = hasRawValues ? withWholeLineEnds(stream) : withLineFeeds(stream);
       return readForeign(bytes, format, { name, recover, reader, ...selection });
     }
   }

@@ -4,6 +4,7 @@
  */
 import { isObject } from '../../../../base/collections/isObject.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
+import { lineEnd } from '../../../../base/io/lineEnds.ts';
 import { HistoryFileError, lineLengthMax } from '../lineReader.ts';
 import { MultipleHistoriesError } from '../multipleHistories.ts';
 import type { Fields } from './adapter.ts';
@@ -44,14 +45,14 @@ export async function* readObjectRecords(
 }
 
 /** Matches line breaks, the braces of objects, and the tokens in which a brace opens no object. */
-const bracePattern = /"[^"\\]*(?:\\.[^"\\]*)*"|;.*|\\.|#\{|\{(?!\s*"#bigint")|\n/g;
+const bracePattern = /"[^"\\]*(?:\\.[^"\\]*)*"|;.*|\\.|#\{|\{(?!\s*"#bigint")|\r{0,2}\n|\r/g;
 
 /** Finds the line of each object in a parsed text, by visiting them in the order of their braces. */
 export function objectLines(parsed: unknown, { text, line }: ObjectText): Map<unknown, number> {
   const lines = new Map<unknown, number>();
   const open = [parsed];
-  for (const [token] of text.includes('\n') ? text.matchAll(bracePattern) : []) {
-    if (token.includes('\n')) line += token.split('\n').length - 1;
+  for (const [token] of /[\r\n]/.test(text) ? text.matchAll(bracePattern) : []) {
+    line += token.match(lineEnd)?.length ?? 0;
     for (let isFound = token !== '{'; !isFound && open.length > 0;) {
       const value = open.pop();
       if (typeof value !== 'object' || value === null || '#bigint' in value) continue;
@@ -155,7 +156,7 @@ const tokenPatterns = { json: /["{}[\]]/g, edn: /["{}[\]();\\]/g };
 /** What may precede an object: whitespace, commas, a comment or a tag. */
 const prefixPatterns = {
   json: /(?:[\s,]|#[^\n]*\n)*/y,
-  edn: /(?:[\s,]|;[^\n]*\n)*(?:#[\w./-]+\s*)?/y,
+  edn: /(?:[\s,]|;[^\r\n]*[\r\n])*(?:#[\w./-]+\s*)?/y,
 };
 
 /**
@@ -165,6 +166,7 @@ const prefixPatterns = {
 class ObjectSplitter {
   readonly #tokenPattern: RegExp;
   readonly #prefixPattern: RegExp;
+  readonly #lineEnd = new RegExp(lineEnd);
   readonly #commentStart: string;
   readonly #file: string;
   /** The scanned text of the open object. It is apart from `#text`, so that no chunk copies it. */
@@ -212,7 +214,7 @@ class ObjectSplitter {
     if (this.#start === -1 && !this.#findObjectStart(true)) return undefined;
     this.#discardConsumed();
     // An object that is indented no further is another record, which `recover` must not skip.
-    const nextRecord = new RegExp(String.raw`\n[\t ,]{0,${this.#indent}}(?:#\S+ ?)?\{`);
+    const nextRecord = new RegExp(String.raw`[\r\n][\t ,]{0,${this.#indent}}(?:#\S+ ?)?\{`);
     if (nextRecord.test(this.#scanned)) this.#failUnclosed('before the next one');
     return this.#startLine;
   }
@@ -229,7 +231,10 @@ class ObjectSplitter {
 
   /** Discards the text that was already scanned, except backslashes that may escape a quote. */
   #discardConsumed(): void {
-    if (this.#start > 0) this.#indent = this.#start - 1 - this.#text.lastIndexOf('\n', this.#start);
+    if (this.#start > 0) {
+      const breaks = ['\r', '\n'].map((each) => this.#text.lastIndexOf(each, this.#start));
+      this.#indent = this.#start - 1 - Math.max(...breaks);
+    }
     let keepFrom = this.#at;
     while (this.#text[keepFrom - 1] === '\\') keepFrom -= 1;
     if (this.#start !== -1) this.#scanned += this.#text.slice(this.#start, keepFrom);
@@ -241,10 +246,9 @@ class ObjectSplitter {
   }
 
   #lineAt(index: number): number {
-    for (let at = this.#text.indexOf('\n', this.#countedUpTo); at !== -1 && at < index;) {
+    this.#lineEnd.lastIndex = this.#countedUpTo;
+    while (this.#lineEnd.test(this.#text) && this.#lineEnd.lastIndex <= index)
       this.#lineBreakCount += 1;
-      at = this.#text.indexOf('\n', at + 1);
-    }
     this.#countedUpTo = Math.max(this.#countedUpTo, index);
     return this.#lineBreakCount + 1;
   }
@@ -297,9 +301,9 @@ class ObjectSplitter {
           this.#depth += 1;
           break;
         case ';': {
-          const end = text.indexOf('\n', this.#at);
-          if (end === -1) return this.#resumeAt(token.index);
-          this.#at = end;
+          const length = text.slice(this.#at).search(/[\r\n]/);
+          if (length === -1) return this.#resumeAt(token.index);
+          this.#at += length;
           break;
         }
         case '\\':

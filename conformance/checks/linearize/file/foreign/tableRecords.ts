@@ -68,7 +68,7 @@ export async function* readTableRecords(
       const problem = `${cells.length} cells for ${names.length} columns: quote any cell that contains a`;
       throw new HistoryFileError(name, line, `${problem} ${JSON.stringify(delimiter)}`);
     }
-    if (textLine.lacksLineBreak && cells.length < names.length) {
+    if (textLine.lineBreak === '' && cells.length < names.length) {
       reader.log.facts.torn = line;
       if (recover) break;
       throw new HistoryFileError(name, line, 'the last row is truncated; use --recover to skip it');
@@ -151,7 +151,7 @@ class RowSplitter {
   }
 
   /** Returns the cells of the row, or undefined if it continues on the next line. */
-  push({ text, line, lacksLineBreak }: TextLine): string[] | undefined {
+  push({ text, line, lineBreak }: TextLine): string[] | undefined {
     if (this.#quoted === undefined) {
       this.line = line;
       if (!text.includes('"'))
@@ -167,7 +167,8 @@ class RowSplitter {
       at = this.#readCell(text, at, line) + 1;
     if (this.#quoted === undefined) return this.#cells;
     const isTooLong = this.#rowLength > lineLengthMax || line - this.line > rowPartsMax;
-    if (lacksLineBreak || isTooLong) this.#fail('a quote is never closed');
+    this.#quoted += lineBreak;
+    if (lineBreak === '' || isTooLong) this.#fail('a quote is never closed');
     return undefined;
   }
 
@@ -185,7 +186,7 @@ class RowSplitter {
     while (close !== -1 && text[close + 1] === '"') close = text.indexOf('"', close + 2);
     const part = text.slice(start, close === -1 ? undefined : close).replaceAll('""', '"');
     const content = (this.#quoted ?? '') + part;
-    this.#quoted = close === -1 ? `${content}\n` : undefined;
+    this.#quoted = close === -1 ? content : undefined;
     if (close === -1) return text.length;
     const end = this.#cellEnd(text, close);
     if (text.slice(close + 1, end).trim() !== '') {
