@@ -49,6 +49,9 @@ for (const [field, aliases] of Object.entries(fieldAliases) as [Field, string][]
   }
 }
 
+/** The fields of Bisim's format that an operation may lack, or leave empty. */
+export const optionalFields = ['token', 'position', 'eventual'] as const;
+
 export const fieldRoles: readonly string[] = Object.keys(fieldAliases);
 
 export type DeclaredFields = Readonly<Partial<Record<Field, string>>>;

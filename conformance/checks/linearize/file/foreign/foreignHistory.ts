@@ -12,7 +12,7 @@ import { HeapLimit } from '../../../../base/limits/heapLimit.ts';
 import { decodeChunks, decodeCutChunks } from '../../../../base/io/utf8.ts';
 import { checkNotJepsen, contradiction, type HistoryForm, type Revision } from '../form.ts';
 import { origin, type Adapter, type ConvertedRecord, type Fields } from './adapter.ts';
-import { recognizeFields } from './fieldNames.ts';
+import { optionalFields, recognizeFields } from './fieldNames.ts';
 import { isJepsen, JepsenAdapter } from './jepsen.ts';
 import { readJepsenLog } from './jepsenLog.ts';
 import { NamedFieldsAdapter } from './namedFields.ts';
@@ -144,7 +144,7 @@ function adapterFor(first: Fields, syntax: Format, source: ForeignSource, line: 
   const { order, ...otherChoices } = reader.form;
   const mayHaveOrder = order === 'lines' && (kind === 'records' || isPorcupineEvent(first));
   checkNotJepsen(mayHaveOrder ? otherChoices : reader.form, name);
-  if (kind === 'bisim') return { convert: (record) => [withStatus(record)] };
+  if (kind === 'bisim') return { convert: (record) => [withDefaults(record)] };
   if (kind === 'records') return new NamedFieldsAdapter(reader);
   if (isPorcupine(first)) return new PorcupineAdapter(reader);
   const { message } = contradiction('format', kind, 'this record lacks Input, Call or Return');
@@ -152,22 +152,18 @@ function adapterFor(first: Fields, syntax: Format, source: ForeignSource, line: 
 }
 
 /** In a table or an array, an operation without a status has completed if it has an end time. */
-function withStatus(record: Fields): Fields {
-  if ('type' in record || (record['status'] ?? null) !== null) return record;
-  return { ...record, status: (record['return'] ?? null) === null ? 'info' : 'ok' };
-}
-
-/** Without a status, a record may have its outcome in a field of another name. */
-function hasNativeOutcome(record: Fields): boolean {
-  if ('type' in record || 'status' in record) return true;
-  const hasOwnField = ['token', 'position', 'eventual'].some((field) => field in record);
-  return hasOwnField && !recognizeFields(Object.keys(record)).has('status');
+function withDefaults(record: Fields): Fields {
+  const filled = { ...record };
+  for (const field of optionalFields) if (filled[field] === null) delete filled[field];
+  if ('type' in record || (record['status'] ?? null) !== null) return filled;
+  return { ...filled, status: (record['return'] ?? null) === null ? 'info' : 'ok' };
 }
 
 function recordKindOf(first: Fields, { format, fields }: HistoryForm): RecordKind {
   if (format === 'bisim' || format === 'jepsen' || format === 'porcupine') return format;
   if (format === 'records' || fields !== undefined) return 'records';
-  if (isNativeRecord(first)) return hasNativeOutcome(first) ? 'bisim' : 'records';
+  // Without a status, a record may have its outcome in a field of another name.
+  if (isNativeRecord(first)) return 'type' in first || 'status' in first ? 'bisim' : 'records';
   if (isJepsen(first)) return 'jepsen';
   return isPorcupine(first) ? 'porcupine' : 'records';
 }
