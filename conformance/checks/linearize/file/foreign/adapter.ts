@@ -40,9 +40,6 @@ export interface Adapter {
 /** What Go and C++ write for a field that is unused, and return for a key that is missing. */
 export const isZero = (value: unknown): boolean => value === '' || value === 0;
 
-/** The names of a flag that says whether a read found its key. */
-export const foundFlags: readonly string[] = ['found', 'exists', 'present'];
-
 export const resultlessOperations: readonly string[] = [
   'put',
   'write',

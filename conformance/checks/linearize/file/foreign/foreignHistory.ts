@@ -10,6 +10,7 @@ import { HistoryFileError, lacksLocation, type LineReader } from '../lineReader.
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 import { HeapLimit } from '../../../../base/limits/heapLimit.ts';
 import { decodeChunks, decodeCutChunks } from '../../../../base/io/utf8.ts';
+import { operationFields } from '../../../../project/binding/operation.ts';
 import { checkNotJepsen, contradiction, type HistoryForm, type Revision } from '../form.ts';
 import { origin, type Adapter, type ConvertedRecord, type Fields } from './adapter.ts';
 import { optionalFields, recognizeFields } from './fieldNames.ts';
@@ -144,7 +145,7 @@ function adapterFor(first: Fields, syntax: Format, source: ForeignSource, line: 
   const { order, ...otherChoices } = reader.form;
   const mayHaveOrder = order === 'lines' && (kind === 'records' || isPorcupineEvent(first));
   checkNotJepsen(mayHaveOrder ? otherChoices : reader.form, name);
-  if (kind === 'bisim') return { convert: (record) => [withDefaults(record)] };
+  if (kind === 'bisim') return { convert: (record) => [withDefaults(record, reader)] };
   if (kind === 'records') return new NamedFieldsAdapter(reader);
   if (isPorcupine(first)) return new PorcupineAdapter(reader);
   const { message } = contradiction('format', kind, 'this record lacks Input, Call or Return');
@@ -152,10 +153,11 @@ function adapterFor(first: Fields, syntax: Format, source: ForeignSource, line: 
 }
 
 /** In a table or an array, an operation without a status has completed if it has an end time. */
-function withDefaults(record: Fields): Fields {
+function withDefaults(record: Fields, { log }: LineReader): Fields {
   const filled = { ...record };
   for (const field of optionalFields) if (filled[field] === null) delete filled[field];
   if ('type' in record || (record['status'] ?? null) !== null) return filled;
+  log.assumeStatus(record, operationFields);
   return { ...filled, status: (record['return'] ?? null) === null ? 'info' : 'ok' };
 }
 

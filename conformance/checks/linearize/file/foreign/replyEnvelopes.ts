@@ -5,7 +5,8 @@
  * shows it: some have a value, some have none, and nothing that was sent has a status.
  */
 import { isObject } from '../../../../base/collections/isObject.ts';
-import { foundFlags, type Fields } from './adapter.ts';
+import { type Fields } from './adapter.ts';
+import { foundFlags } from './statuses.ts';
 import { isResponseField, replyPrefix } from './taggedUnions.ts';
 
 function containsStatus(content: unknown): boolean {

@@ -1,0 +1,46 @@
+/** The words in which other programs say how an operation ended. */
+import { isErrorName } from '../../../../project/binding/operation.ts';
+import { normalizeWord } from './eventKinds.ts';
+
+export const statusAliases: Readonly<Record<string, string>> = {
+  ok: 'ok',
+  success: 'ok',
+  succeeded: 'ok',
+  successful: 'ok',
+  completed: 'ok',
+  true: 'ok',
+  fail: 'fail',
+  failed: 'fail',
+  failure: 'fail',
+  rejected: 'fail',
+  info: 'info',
+  unknown: 'info',
+  timeout: 'info',
+  timedout: 'info',
+  indeterminate: 'info',
+  pending: 'info',
+  incomplete: 'info',
+  crashed: 'info',
+};
+
+/** The names of a flag that says whether a read found its key. */
+export const foundFlags: readonly string[] = ['found', 'exists', 'present'];
+
+/** `info` is left out, because it is more often the level of a log line. */
+const isOutcomeWord = (word: string): boolean =>
+  (Object.hasOwn(statusAliases, word) && word !== 'info') ||
+  isErrorName(word) ||
+  /^(?:abort|aborted|committed)$/.test(word);
+
+/** Whether a field's name or content may say that an operation succeeded or failed. */
+export function mayHoldOutcome(name: string, content: unknown): boolean {
+  if (typeof content === 'boolean') return !foundFlags.includes(name.toLowerCase());
+  if (typeof content === 'string' && isOutcomeWord(normalizeWord(content))) return true;
+  return (
+    (content ?? '') !== '' &&
+    name
+      .split(/[\W_]+|(?=[A-Z][a-z])/)
+      .map(normalizeWord)
+      .some(isOutcomeWord)
+  );
+}
