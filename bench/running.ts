@@ -13,7 +13,6 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { Path } from '../conformance/tla/graph/tour.ts';
 import { Random } from '../conformance/base/runtime/random.ts';
 import { defineRunningBinding } from '../conformance/project/binding/runningBinding.ts';
-import { inGuardedRun } from '../conformance/base/userCode/valueRun.ts';
 import { replayPaths } from './replayPaths.ts';
 import type { TlaValue } from '../conformance/tla/value/value.ts';
 import { graphOf, labelsOf, type Model } from './modelGraph.ts';
@@ -121,7 +120,7 @@ for (const [name, wait] of [
     const paths = randomPaths(count, i + 1);
     const binding = bindingOf(wait);
     const options = { constants: {}, parameterNames, paths };
-    const result = await inGuardedRun(binding, () => replayPaths(graph, binding, options));
+    const result = await replayPaths(graph, binding, options);
     const used = process.cpuUsage(cpu);
     const seconds = (used.user + used.system) / 1e6;
     if (result.verdict !== 'ok' || result.steps !== count * length)

@@ -3,7 +3,5 @@
  * leave its scratch tables. It is not public.
  */
 export { usageError as storeError } from './base/postgres/errors.ts';
-export { refuse } from './base/postgres/refusal.ts';
-export { currentRun, suspectedRuns } from './base/runtime/guardedRun.ts';
-export type { GuardedRun } from './base/runtime/guardedRun.ts';
+export { refuse, requireOwnProcess } from './base/postgres/refusal.ts';
 export { commandScope, currentHost } from './base/runtime/storeHost.ts';

@@ -20,12 +20,11 @@ function forTestContext(name, value) {
   if (typeof value !== 'function' || name === 'assertOk' || name.startsWith('define')) return value;
   // Jest gives each test file its own copy of the environment.
   const call = (...args) => withEnvironment(process.env, () => value(...args));
-  if (name === 'verify') return (options) => call({ isolated: true, ...options });
+  if (name === 'verify') return call;
   if (!['replayBinding', 'mutateBinding', 'fuzzCluster'].includes(name)) return () => refuse(name);
   return (source, options) => {
     if (typeof source !== 'string' && !(source instanceof main.URL)) refuse(`${name} of a value`);
-    // In this thread, the file would get the environment of the shell.
-    return call(source, options?.here === true ? { ...options, here: false } : options);
+    return call(source, options);
   };
 }
 

@@ -6,7 +6,6 @@ import type { AnyBinding, AnyRunningBinding } from './project/binding/loadBindin
 import type { HistoryForm } from './checks/linearize/file/form.ts';
 import type { Model as HistoryModel } from './checks/linearize/model.ts';
 import type { StepOracle } from './checks/validate/oracle.ts';
-import { connectionGuard } from './base/postgres/ownConnections.ts';
 import { keepParser } from './tla/tlc/resident/residentParser.ts';
 import type { ConformOptions } from './ui/vitest/checkConformance.ts';
 import { registerMatchers } from './ui/vitest/matchers.ts';
@@ -51,7 +50,5 @@ declare module 'vitest' {
 }
 
 registerMatchers();
-// The test file's later imports may load a native client of PostgreSQL.
-connectionGuard().watchAddOns();
 // The parser ends with Vitest's worker.
 keepParser();

@@ -25,6 +25,7 @@ import { virtualFunctionsSql } from './virtualFunctions.ts';
 
 export interface DatabaseSettings extends Pick<ScratchDatabaseOptions, 'schema'> {
   readonly url: ServerUrl | undefined;
+  readonly mayUsePglite: boolean;
   readonly ignore: readonly string[];
   /** The line that declared the database. */
   readonly source: string;

@@ -7,9 +7,14 @@ export interface ScratchDatabaseOptions {
   /**
    * The server, as in `postgres://user:password@localhost:5432/postgres`. The user needs the right
    * to create databases. Statements that would change another database, such as the one in the URL,
-   * are refused. Default: PGlite, in this process.
+   * are refused.
    */
   readonly url?: string | undefined;
+  /**
+   * Whether to use PGlite if `url` is not set. It cannot overlap transactions, so a run on it has the
+   * gap `single-connection`. Default: false.
+   */
+  readonly pglite?: boolean;
   /** SQL, or a function that runs migrations. It runs once. Its rows are in place in every run. */
   readonly schema: string | ((pool: Pool) => unknown);
   /** What `dump` leaves out, as `table` or `table.column`. */

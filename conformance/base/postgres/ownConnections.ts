@@ -9,34 +9,29 @@
  * - An import, and the work that it began, may read. A write is stopped, and gets no answer, because a
  *   rejection might end the process. One that may set up an external store is sent, and reported as a gap.
  * - The calls of an external store may do anything, and open their database to the background work.
- * - During a run, work without any of these contexts counts as that of an import, unless a test gives it to `pg`.
+ * - During a job's run, work without any of these contexts counts as that of an import.
  *
- * Invariant: in the user's own thread, the watchers are installed only during a run or an import, or
- * once Bisim itself has imported code with a scratch database there.
+ * Invariant: The guard is installed before Bisim imports the code, and stays.
  */
-import { AsyncLocalStorage } from 'node:async_hooks';
-import { captureSite, userLinesOf } from '../runtime/callSites.ts';
+import { AsyncLocalStorage, executionAsyncResource } from 'node:async_hooks';
+import { captureSite, traceOrigins, userLinesOf } from '../runtime/callSites.ts';
 import {
-  currentRun,
   isBegunByExternalStore,
   isExternalWork,
-  suspectedRuns,
-  trackOrigins,
-} from '../runtime/guardedRun.ts';
-import type { GuardedRun, RunListener, SourceFacts } from '../runtime/guardedRun.ts';
-import { commandScope, currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
+  trackExternalWork,
+} from '../runtime/externalWork.ts';
+import { currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
 import type { ChildRequest, ChildRights, ChildTarget } from './confinement/childPlan.ts';
-import { collectReports, type ChildWatcher, type Parent } from './confinement/children.ts';
+import { collectReports, interceptChildren } from './confinement/children.ts';
+import type { ChildWatcher, Parent } from './confinement/children.ts';
 import { isRealDatabase, LoadedCode, namesOnlyOtherDatabases } from './confinement/loadedCode.ts';
 import { interceptAddOns } from './confinement/nativeClients.ts';
 import { Patches } from './confinement/patches.ts';
 import { isEvidentWrite } from './confinement/readOnlySql.ts';
-import { RedirectedEnvironment } from './confinement/realEnvironment.ts';
-import { isSendingForTest } from './confinement/testStatements.ts';
+import { interceptSockets } from './confinement/sockets.ts';
 import { allowOnlyReads, allowScratch, connectionRefusal, targetText } from './confinement/use.ts';
 import type { Address, Answer, Interceptor, Stop, Stopper, Use } from './confinement/use.ts';
-import type { UnconfinedWatcher } from './confinement/unconfinedChildren.ts';
-import { Watchers } from './confinement/watchers.ts';
+import { interceptPg } from './pgCalls.ts';
 import { callerLine, refuse } from './refusal.ts';
 import type { StatementCheck } from './statementCheck.ts';
 
@@ -57,16 +52,12 @@ const codeAdvice =
 const importAdvice =
   'Pass the code the pool from `await database.pool(runtime)`, and begin this work in `start` or `schema`, not when its module is imported.';
 const schemaAdvice = 'Give the migrations the pool that `schema` receives, in place of a URL.';
-const runnerAdvice = `${importAdvice} If the statement is that of another test, give Bisim the path of a file that exports only this binding, which then runs in a process of its own.`;
 
 const noAnswer = (): Stop => ({ refusal: new Promise(() => undefined) });
 
 const stopperOf =
   (owner: Owner, { site }: Use): Stopper =>
-  (refusal) => {
-    currentRun()?.noteStoppedWrite();
-    return { refusal: refuse(owner, refusal, site) };
-  };
+  (refusal) => ({ refusal: refuse(owner, refusal, site) });
 
 const stop = (owner: Owner, use: Use): Stop =>
   stopperOf(owner, use)(connectionRefusal(use, codeAdvice));
@@ -85,36 +76,33 @@ function isSentBy(file: string, { site = {} }: Use): boolean {
   return line.startsWith(`${file}:`);
 }
 
-/** Those sources of the code, or of a value's run, that wrap an external store on PostgreSQL. */
-function externalSources(code: LoadedCode): SourceFacts[] {
-  const known = [code.sources, ...suspectedRuns().flatMap(({ hints }) => hints.sources ?? [])];
-  return known.filter((sources) => sources.externalFiles().length > 0);
-}
-
-const isSpareDatabase = (code: LoadedCode, address: Address): boolean =>
-  externalSources(code).some((sources) => !isRealDatabase(sources, address));
-
-function mayBeOfExternalStore(code: LoadedCode, use: Use): boolean {
-  const address = use.address();
-  if (code.admitAsExternal(address, (file) => isSentBy(file, use))) return true;
-  // A value's store is known only from the hints of its run.
-  return (code.hasExternalStore || !code.isServingActions) && isSpareDatabase(code, address);
-}
-
-const mayHaveScratch = ({ hints }: GuardedRun, host: StoreHost): boolean =>
-  hints.postgres === 'unknown' ? !host.hasExternalStore : hints.postgres;
+const mayBeOfExternalStore = (code: LoadedCode, use: Use): boolean =>
+  code.admitAsExternal(use.address(), (file) => isSentBy(file, use));
 
 /**
  * An external store on PostgreSQL may defer its statements, as to a timer. Such work may also be that of
  * a cache, so it gets no connection to the real database.
  */
 const isDeferredByExternalStore = (code: LoadedCode, address: Address): boolean =>
-  isBegunByExternalStore() && isSpareDatabase(code, address);
+  isBegunByExternalStore() && code.wrapsPostgres && !isRealDatabase(code.sources, address);
 
 const isChildOfExternalStore = (code: LoadedCode, child: ChildRequest): boolean =>
   currentHost() === undefined &&
   isBegunByExternalStore() &&
-  externalSources(code).some((sources) => namesOnlyOtherDatabases(sources, child));
+  code.wrapsPostgres &&
+  namesOnlyOtherDatabases(code.sources, child);
+
+/** The timers of modules get a hook of their own, because a search soon exhausts the budget of one. */
+function traceTimersOfModules(): void {
+  const begunByTimers = new WeakSet<object>();
+  traceOrigins((resource) => {
+    const cause = executionAsyncResource();
+    const isOfTimer = begunByTimers.has(cause) || 'refresh' in cause;
+    if (!isOfTimer || currentHost() !== undefined) return false;
+    begunByTimers.add(resource);
+    return true;
+  });
+}
 
 function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   let hasFailed = false;
@@ -127,8 +115,7 @@ function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   return { code, fail, target: undefined };
 }
 
-export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWatcher {
-  environment: RedirectedEnvironment | undefined;
+export class ConnectionGuard implements ChildWatcher {
   readonly #imports = new AsyncLocalStorage<LoadedCode>();
   readonly #migrations = new AsyncLocalStorage<Migration>();
   /** The number of imports that are under way, or have a scratch database. */
@@ -139,37 +126,36 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
   /** The children that an instance has started by then. They are no gap unless it does ask. */
   readonly #earlyChildren = new WeakMap<StoreHost, readonly string[]>();
   readonly #codeByJob = new WeakMap<object, LoadedCode>();
-  readonly #codeByRun = new WeakMap<GuardedRun, LoadedCode>();
   readonly #codeByParent = new WeakMap<Parent, LoadedCode>();
-  /** The code that has last declared a scratch database. */
-  #declared: LoadedCode | undefined;
-  /** The code that has opened a database outside any `GuardedRun`, as in a worker. */
+  /** The code whose run has opened a database. */
   #running: LoadedCode | undefined;
-  /** The runs that need the watchers, even while they pause. */
-  readonly #watchedRuns = new Set<GuardedRun>();
   /** What external stores have used. A client sends queued statements in any context. */
   readonly #externalDatabases = new Set<string>();
   readonly #externalSockets = new WeakSet<object>();
   readonly #addOns = new Set<string>();
-  #addOnPatches: Patches | undefined;
-  #watchers: Watchers | undefined;
+  readonly #patches = new Patches();
+  readonly #intercept: Interceptor = (use) => this.#decide(use);
+  #isPrepared = false;
 
-  /** An add-on can be guarded only if it is seen to load, which may be before the run. */
-  watchAddOns(): void {
-    if (this.#addOnPatches !== undefined) return;
-    this.#addOnPatches = new Patches();
-    interceptAddOns(this.#addOnPatches, this.#intercept, (name) =>
+  constructor() {
+    interceptAddOns(this.#patches, this.#intercept, (name) =>
       this.#addOns.add(`the native add-on ${name}`),
     );
+    interceptSockets(this.#patches, this.#intercept);
+    interceptChildren(this.#patches, this);
   }
 
-  /** Installs all watchers. Call this once a scratch database is in sight. */
+  /** Adds the watchers that are too costly for other code. Call this once a scratch database is in sight. */
   prepare(): void {
-    trackOrigins();
-    this.#watch().makeThorough(
-      () => Boolean(currentHost() ?? this.#imports.getStore() ?? this.#migrations.getStore()),
-      () => currentHost() === undefined && currentRun() === undefined,
+    if (this.#isPrepared) return;
+    this.#isPrepared = true;
+    trackExternalWork();
+    interceptPg(this.#patches, this.#intercept);
+    // Many libraries send from a queue, where the stack has lost the code's line.
+    traceOrigins(() =>
+      Boolean(currentHost() ?? this.#imports.getStore() ?? this.#migrations.getStore()),
     );
+    traceTimersOfModules();
   }
 
   /** Rejects as soon as a statement of the import is stopped. */
@@ -179,7 +165,6 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
       this.#codeByJob.set(thread.job, code);
       this.#externalDatabases.clear();
     }
-    this.#watch();
     this.#trackedImports += 1;
     code.isLoading = true;
     const failed = new Promise<never>((_, reject) => (code.onFail = reject));
@@ -192,70 +177,35 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
       if (!code.isDeclared) this.#trackedImports -= 1;
       // Tracking contexts slows down every promise of the thread.
       if (this.#trackedImports === 0) this.#imports.disable();
-      this.#unwatchIfIdle();
     }
   }
 
   /** Call this when a scratch database is declared. Returns the code that does so. */
   declare(): LoadedCode {
-    const imported = this.#imports.getStore() ?? this.#jobCode;
-    if (imported === undefined) this.watchAddOns();
-    else this.prepare();
-    this.#declared = imported ?? new LoadedCode();
-    this.#declared.isDeclared = true;
-    thread.runListener = this;
-    for (const run of thread.runs) this.onResume(run);
-    return this.#declared;
-  }
-
-  onResume(run: GuardedRun): void {
-    this.#watchedRuns.add(run);
     this.prepare();
-    this.#watch().unconfined.watchProcesses();
-  }
-
-  onPause(): void {
-    if ([...thread.runs].some((run) => this.#codeByRun.has(run))) return;
-    this.environment?.restore();
-    this.environment = undefined;
-  }
-
-  onEnd(run: GuardedRun): void {
-    // A refusal that came after the database was dropped must not fail the next run.
-    const code = this.#codeByRun.get(run);
-    if (code !== undefined) this.endRun(code);
-    this.#watchedRuns.delete(run);
-    this.#unwatchIfIdle();
+    const code = this.#imports.getStore() ?? this.#jobCode ?? new LoadedCode();
+    code.isDeclared = true;
+    return code;
   }
 
   /** Stops the connections of an instance, for good. Throws if the run has already used one. */
   guardInstance(host: StoreHost, code: LoadedCode): void {
     code.addInstance(host);
     for (const addOn of this.#addOns) code.noteUnguarded(addOn);
-    for (const child of this.#earlyChildren.get(host) ?? []) {
-      if (currentRun() === undefined) code.noteUnguarded(child);
-      else
-        code.noteUnconfined(
-          `Bisim cannot fully guard ${child}, which came before \`database.pool\``,
-        );
-    }
+    for (const child of this.#earlyChildren.get(host) ?? []) code.noteUnguarded(child);
     if (!this.#tenants.has(host)) this.#tenants.set(host, createTenant(host, code));
-    const run = currentRun();
-    if (run !== undefined) this.#codeByRun.set(run, code);
     const error = this.#earlyUses.get(host) ?? code.escaped ?? code.error;
     if (error !== undefined) {
       host.fail(error);
       throw error;
     }
     // Only a run that opens a database is ended by `endRun`.
-    if (run === undefined) this.#running = code;
-    this.prepare();
+    this.#running = code;
   }
 
   /** Names the database for the children of a guarded instance. */
   setTarget(host: StoreHost, target: ChildTarget | undefined): void {
     this.#tenants.get(host)!.target = target;
-    this.#redirectEnvironment(target);
   }
 
   guardMigration<T>(migration: Migration, work: () => Promise<T>): Promise<T> {
@@ -267,7 +217,6 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
       hasFailed = true;
       migration.fail(error);
     };
-    this.#redirectEnvironment(migration.target);
     const result = this.#migrations.run({ ...migration, fail }, work);
     return result.finally(() => (hasSucceeded = !hasFailed));
   }
@@ -281,7 +230,6 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
   endRun(code: LoadedCode): Error | undefined {
     collectReports((parent) => this.#codeByParent.get(parent) === code);
     if (this.#running === code) this.#running = undefined;
-    this.#unwatchIfIdle();
     return code.endRun();
   }
 
@@ -298,63 +246,15 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
     return parent;
   }
 
-  noteUnconfined(what: string): void {
-    if (thread.runs.size === 0) return;
-    // The runner, the loader and Bisim have children too.
-    const [line] = userLinesOf(new Error());
-    const host = currentHost();
-    if (host === undefined && line === undefined) return;
-    const text = `the code at ${callerLine()} ${what}, which is outside the guard`;
-    this.#findTenant()?.code.noteUnconfined(text, host);
-  }
-
-  redirectForThread(): (() => void) | undefined {
-    const tenant = this.#findTenant();
-    if (tenant === undefined) return undefined;
-    if (this.environment !== undefined) return () => undefined;
-    const environment = new RedirectedEnvironment(tenant.target?.address);
-    return () => environment.restore();
-  }
-
-  #watch(): Watchers {
-    this.watchAddOns();
-    return (this.#watchers ??= new Watchers(this.#intercept, this));
-  }
-
-  #unwatchIfIdle(): void {
-    const isInUse =
-      this.#watchedRuns.size + this.#trackedImports > 0 || this.#running !== undefined;
-    if (isInUse || commandScope() !== undefined) return;
-    this.#watchers?.remove();
-    this.#watchers = undefined;
-    this.#addOnPatches?.remove();
-    this.#addOnPatches = undefined;
-    this.#externalDatabases.clear();
-    this.#migrations.disable();
-    thread.closings?.disable();
-  }
-
-  /** In a thread of Bisim, the watchers were there before the code, and see every child. */
-  #redirectEnvironment(target: ChildTarget | undefined): void {
-    // An external store may read its address from the real object, after `const { env } = process`.
-    if (currentRun()?.hints.external !== false) return;
-    if (this.environment !== undefined && this.environment.address === target?.address) return;
-    this.environment?.restore();
-    this.environment = new RedirectedEnvironment(target?.address);
-  }
-
   get #jobCode(): LoadedCode | undefined {
     return thread.job && this.#codeByJob.get(thread.job);
   }
 
   /** The code whose scratch database a starting instance is expected to ask for. */
   #expectedCode(host: StoreHost): LoadedCode | undefined {
-    const run = currentRun();
-    if (run !== undefined)
-      return this.#codeByRun.get(run) ?? (mayHaveScratch(run, host) ? this.#declared : undefined);
     const code = this.#jobCode;
     if (code?.isDeclared !== true) return undefined;
-    return host.hasExternalStore && code.sources.externalFiles().length > 0 ? undefined : code;
+    return host.hasExternalStore && code.wrapsPostgres ? undefined : code;
   }
 
   /** Returns undefined if the instance may use any connection. */
@@ -374,23 +274,9 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
 
   /** The tenant, if any, that is responsible for work that no call of the binding has begun. */
   #backgroundTenant(): Tenant | undefined {
-    const own = this.#imports.getStore() ?? (thread.job && this.#running);
-    if (own !== undefined)
-      return { code: own, fail: (error) => own.fail(error), target: undefined };
-    const runs = suspectedRuns().filter((run) => this.#codeByRun.has(run));
-    const codes = runs.map((run) => this.#codeByRun.get(run)!);
-    const fail = (error: Error): void => [...runs, ...codes].forEach((each) => each.fail(error));
-    return codes[0] && { code: codes[0], fail, target: undefined };
+    const code = this.#imports.getStore() ?? (thread.job && this.#running);
+    return code && { code, fail: (error) => code.fail(error), target: undefined };
   }
-
-  readonly #intercept: Interceptor = (use) => {
-    const answer = this.#decide(use);
-    if (answer?.refusal === undefined) return answer;
-    // Code that learnt of its refusal after the run could retry unseen.
-    const answerIfWatched = (error: Error): Promise<never> =>
-      this.#watchers === undefined ? noAnswer().refusal : Promise.reject(error);
-    return { refusal: answer.refusal.catch(answerIfWatched) };
-  };
 
   #decide(use: Use): Answer {
     const migration = this.#migrations.getStore();
@@ -450,14 +336,9 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
       else code.noteUnguarded(`${connection} that an import used before \`scratchDatabase\``);
       return undefined;
     }
-    if (isSendingForTest()) {
-      code.noteUnguarded(`${connection} that a concurrent test used`);
-      return undefined;
-    }
     // The code may act on what it has read.
     if (code.isServingActions) code.noteUnguarded(`${connection} outside the binding's calls`);
-    const advice = thread.runs.size > 0 ? runnerAdvice : importAdvice;
-    return allowOnlyReads(use, advice, (refusal) => {
+    return allowOnlyReads(use, importAdvice, (refusal) => {
       tenant.fail(refusal(callerLine(undefined, use.site)));
       return noAnswer();
     });
@@ -476,10 +357,8 @@ export class ConnectionGuard implements RunListener, ChildWatcher, UnconfinedWat
     // It may clean up after an external store.
     if (closing !== undefined)
       return this.#externalDatabases.size > 0 ? undefined : { ...closing, mayRead: false };
-    // A job or a run itself starts only the toolkit's own children.
-    const isJob = thread.job !== undefined && thread.origins?.getStore() === undefined;
-    const isToolkit =
-      this.#imports.getStore() === undefined && (isJob || currentRun() !== undefined);
+    // A job itself starts only the toolkit's own children.
+    const isToolkit = this.#imports.getStore() === undefined && !isBegunByExternalStore();
     const tenant = isToolkit ? undefined : this.#backgroundTenant();
     return tenant?.code.isGuarded === true ? { ...tenant, mayRead: true } : undefined;
   }

@@ -1,13 +1,12 @@
 /**
  * Intercepts the pools and clients of every copy of `pg` in this thread, for what its sockets cannot show:
- * `pg.native`, a client on a WebSocket, and the caller of a statement that waits on a connection which
- * other tests share. The prototypes are wrapped, which also covers objects that already exist.
+ * `pg.native`, a client on a WebSocket, and the caller of a statement that waits in a queue.
+ * The prototypes are wrapped, which also covers objects that already exist.
  */
 import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
 import { Socket } from 'node:net';
 import type { Patches } from './confinement/patches.ts';
-import { handleStatement, isCalledByTest } from './confinement/testStatements.ts';
 import type { Address, Interceptor } from './confinement/use.ts';
 
 /** Marks the adapter's own clients and sockets, for every copy of this package. */
@@ -56,18 +55,10 @@ function wrapConnecting(
       const isOurs = adapterMark in (this.Client ?? this);
       const text = name === 'query' ? textOf(args[0]) : undefined;
       if (isOurs) return original.apply(this, args);
-      const isOfTest = isCalledByTest();
       const use = { address: () => addressOf(this), text };
-      const refusal = handleStatement(isOfTest, () => intercept(use))?.refusal;
+      const refusal = intercept(use)?.refusal;
+      if (refusal === undefined) return original.apply(this, args);
       const callback = args.at(-1);
-      if (refusal === undefined) {
-        // A pool sends a statement from the callback that it gives to its own `connect`.
-        const isSender =
-          name === 'connect' && this.Client !== undefined && typeof callback === 'function';
-        const send = (...results: unknown[]): unknown =>
-          handleStatement(isOfTest, () => (callback as (...all: unknown[]) => unknown)(...results));
-        return handleStatement(isOfTest, () => original.apply(this, isSender ? [send] : args));
-      }
       if (typeof callback !== 'function') return refusal;
       const release = (): void => undefined;
       refusal.catch((error: unknown) => process.nextTick(callback, error, undefined, release));
@@ -78,7 +69,6 @@ function wrapConnecting(
 
 /** `query` calls this method at once, for every form of its arguments, even if it was bound earlier. */
 function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor): void {
-  const isOfTest = new WeakMap<QueuedQuery, boolean>();
   patches.wrap<Internals>(prototype, '_pulseQueryQueue', (original) => {
     return function () {
       const queue = adapterMark in this ? [] : (this._queryQueue ?? this.queryQueue ?? []);
@@ -87,8 +77,7 @@ function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor):
       const socket = this.connection?.stream instanceof Socket ? this.connection.stream : undefined;
       if (socket !== undefined) clientAddresses.set(socket, this);
       const use = { address: () => this, text: textOf(latest), isOpaque: socket === undefined };
-      if (!isOfTest.has(latest)) isOfTest.set(latest, isCalledByTest());
-      const refusal = handleStatement(isOfTest.get(latest)!, () => intercept(use))?.refusal;
+      const refusal = intercept(use)?.refusal;
       if (refusal !== undefined) {
         queue.pop();
         // A client that gets no answer is never released, and would keep the process alive.
@@ -99,16 +88,7 @@ function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor):
         });
       }
       // This sends the first statement of the queue, if the connection is free.
-      return handleStatement(isOfTest.get(queue[0]!) === true, () => original.call(this));
-    };
-  });
-}
-
-/** A callback that was waiting before the patches has no answer of its own, and must not get that of a test. */
-function wrapPoolQueue(patches: Patches, prototype: object): void {
-  patches.wrap<Internals>(prototype, '_pulseQueue', (original) => {
-    return function () {
-      return handleStatement(false, () => original.call(this));
+      return original.call(this);
     };
   });
 }
@@ -121,7 +101,6 @@ export function interceptPg(patches: Patches, intercept: Interceptor): void {
     const has = (...names: string[]): boolean => names.every((n) => Object.hasOwn(prototype, n));
     const [isClient, isPool] = [has('_pulseQueryQueue'), has('_pulseQueue', 'newClient')];
     if (isClient) wrapQueue(patches, prototype, intercept);
-    if (isPool) wrapPoolQueue(patches, prototype);
     if (isClient || isPool) wrapConnecting(patches, prototype, 'connect', intercept);
     // It calls `connect`, but with a callback, which hides the line that awaits it.
     if (isPool) wrapConnecting(patches, prototype, 'query', intercept);

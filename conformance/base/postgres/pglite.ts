@@ -1,5 +1,5 @@
 /**
- * The fallback without a server. PGlite has one connection, so a session keeps it from BEGIN to
+ * The backend of the option `pglite`. PGlite has one connection, so a session keeps it from BEGIN to
  * COMMIT, and the statements of the others are blocked meanwhile. `pg` talks to it in the wire
  * protocol, so that results and errors are the same as from a server.
  */

@@ -1,7 +1,9 @@
 /** Ends a run because a statement or a connection would leave the scratch database. */
+import { basename } from 'node:path';
 import { nextTurn } from '../runtime/realTimers.ts';
-import type { StoreHost } from '../runtime/storeHost.ts';
+import { commandScope, currentHost, type StoreHost } from '../runtime/storeHost.ts';
 import { captureSite, sourceOf, type CallSite } from '../runtime/callSites.ts';
+import { usageError } from './errors.ts';
 
 /** Makes the error that names a source line. */
 export type Refusal = (line: string) => Error;
@@ -18,6 +20,25 @@ export function callerLine(fallback = 'an unknown line', related?: CallSite): st
   const { stack, origin } = captureSite(callerLine, framesMax);
   const lines = [origin, related].flatMap((site) => sourceOf(stack, site).source ?? []);
   return lines.find((line) => !line.includes('node_modules')) ?? lines[0] ?? fallback;
+}
+
+/**
+ * Throws unless this is Bisim's own process. Elsewhere a test's hooks and timers share the modules of the code,
+ * and could save what a search has invented. `name` is the function that declares a scratch store.
+ */
+export function requireOwnProcess(name: string): void {
+  if (commandScope() !== undefined) return;
+  const line = callerLine('races.ts:1');
+  const file = line.replace(/:\d+$/, '').replaceAll('\\', '/');
+  const example = file.replace(/[^/]*\.(test|spec)(\.\w+)$/, 'races$2');
+  const next = `Export the binding from a file that no test imports, and give its path, as in \`conformanceSuite('./${basename(example)}')\` or \`replayBinding('${example}')\`.`;
+  // A test runner shows only the message of an error at import.
+  const error = usageError(
+    `${name} at ${line} works only in Bisim's own process, where your real data is guarded. ${next}`,
+    '',
+  );
+  currentHost()?.fail(error);
+  throw error;
 }
 
 /** Fails the run, and returns the answer for the code, which may well swallow it. */

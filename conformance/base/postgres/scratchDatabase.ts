@@ -1,7 +1,7 @@
 import type { Runtime } from '../runtime/runtime.ts';
 import type { SharedStore, StoreHost } from '../runtime/storeHost.ts';
 import type { Database, DatabaseSettings, Loan } from './database.ts';
-import { hostOf, importPeer, toAdapterError, usageError } from './errors.ts';
+import { environmentError, hostOf, importPeer, toAdapterError, usageError } from './errors.ts';
 import type {
   PoolOptions,
   ScratchDatabase,
@@ -9,25 +9,37 @@ import type {
   ScratchPool,
 } from './options.ts';
 import { connectionGuard } from './ownConnections.ts';
-import { callerLine } from './refusal.ts';
+import { callerLine, requireOwnProcess } from './refusal.ts';
 import { ServerUrl } from './serverUrl.ts';
 import type { Seed } from './tables.ts';
 
+const serverAdvice =
+  'Start one, as with `docker run -d -p 127.0.0.1:5432:5432 -e POSTGRES_PASSWORD=bisim postgres`, and set the variable that `url` reads, as in POSTGRES_URL=postgres://postgres:bisim@127.0.0.1/postgres. The option `pglite: true` needs no server, but misses the races between open transactions.';
+
 /**
  * Declares a database for the instances of a deterministic binding. Nothing connects until `start`
- * asks for a pool.
+ * asks for a pool. The binding must be given by its path: this throws if a test imports it.
  */
 export function scratchDatabase(options: ScratchDatabaseOptions): ScratchDatabase {
+  requireOwnProcess('scratchDatabase');
   const databases = new Databases(toSettings(options));
   return { pool: (runtime, poolOptions = {}) => databases.pool(runtime, poolOptions) };
 }
 
 function toSettings(options: ScratchDatabaseOptions): DatabaseSettings {
-  const { url, schema, ignore = [], ...others } = Object(options) as ScratchDatabaseOptions;
+  const {
+    url,
+    pglite = false,
+    schema,
+    ignore = [],
+    ...others
+  } = Object(options) as ScratchDatabaseOptions;
   const [unknown] = typeof options === 'object' ? Object.keys(others) : [];
-  // A misspelt `url` would otherwise select PGlite.
   if (unknown !== undefined)
-    throw usageError(`scratchDatabase has no option \`${unknown}\``, 'Use url, schema and ignore.');
+    throw usageError(
+      `scratchDatabase has no option \`${unknown}\``,
+      'Use url, schema, ignore and pglite.',
+    );
   if (typeof schema !== 'string' && typeof schema !== 'function')
     throw usageError(
       'scratchDatabase needs a `schema`',
@@ -35,11 +47,14 @@ function toSettings(options: ScratchDatabaseOptions): DatabaseSettings {
     );
   if (!Array.isArray(ignore))
     throw usageError('`ignore` of scratchDatabase is not a list', "Write it as ['table.column'].");
+  if (typeof pglite !== 'boolean')
+    throw usageError('`pglite` of scratchDatabase is not a boolean', 'Write true or false.');
   let seed: Seed | undefined;
   const server = url === undefined || url === '' ? undefined : new ServerUrl(url);
   const code = connectionGuard().declare();
   return {
     url: server,
+    mayUsePglite: pglite,
     schema,
     ignore,
     code,
@@ -104,6 +119,12 @@ class Databases implements SharedStore {
   }
 
   async #open(nowMs: number): Promise<Database> {
+    const { url, mayUsePglite, source } = this.#settings;
+    if (url === undefined && !mayUsePglite)
+      throw environmentError(
+        `scratchDatabase at ${source} needs a PostgreSQL server, but its \`url\` is not set`,
+        serverAdvice,
+      );
     await importPeer('pg', () => import('pg'), 'Run: npm install --save-dev pg');
     const { Database } = await import('./database.ts');
     return Database.open(this.#settings, nowMs);

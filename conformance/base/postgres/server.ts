@@ -32,8 +32,7 @@ const adviceByCode: Readonly<Record<string, string>> = {
 
 function serverError(url: ServerUrl, what: string, error: unknown): Error {
   const next =
-    adviceByCode[String((error as pg.DatabaseError).code)] ??
-    'Start the server, or correct `url`. Without `url`, the binding runs on PGlite.';
+    adviceByCode[String((error as pg.DatabaseError).code)] ?? 'Start the server, or correct `url`.';
   return environmentError(`${what} PostgreSQL at ${url.address}: ${url.describe(error)}`, next);
 }
 

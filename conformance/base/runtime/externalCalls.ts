@@ -8,8 +8,8 @@
  *
  * An adapter asks its store what is blocked, so neither exception applies to its work.
  */
+import { asExternalWork } from './externalWork.ts';
 import { currentEnvironment, type Environment } from './globals.ts';
-import { asExternalWork } from './guardedRun.ts';
 import { realTimers } from './realTimers.ts';
 
 type Method = (...args: unknown[]) => unknown;

@@ -28,25 +28,6 @@ export function wrappersOfPostgres(
   });
 }
 
-/** Whether a function or variable at the top of a source has one of the names, and is built on `word`. */
-export function leadsTo(
-  word: string,
-  names: readonly string[],
-  sources: readonly string[],
-): boolean {
-  const ts = typescript();
-  const program = programOfSources(sources);
-  const flow = new ValueFlow(program);
-  return sources
-    .flatMap((path) => program.getSourceFile(path)!.statements)
-    .flatMap((statement): readonly TS.NamedDeclaration[] => {
-      if (ts.isVariableStatement(statement)) return statement.declarationList.declarations;
-      return ts.isFunctionDeclaration(statement) ? [statement] : [];
-    })
-    .filter(({ name }) => name !== undefined && names.includes(name.getText()))
-    .some((each) => flow.partsOf(each).some((part) => ts.isIdentifier(part) && part.text === word));
-}
-
 function programOfSources(sources: readonly string[]): TS.Program {
   const host: TS.CompilerHost = {
     ...hostWithoutFiles,

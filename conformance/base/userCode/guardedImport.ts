@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { LoadedCode } from '../postgres/confinement/loadedCode.ts';
 import { connectionGuard } from '../postgres/ownConnections.ts';
+import { commandScope } from '../runtime/storeHost.ts';
 import type { ImportScope } from '../runtime/storeScopes.ts';
 import { entriesBegunBy, namesScratchDatabase, readSourceFacts } from './scratchImport.ts';
 
@@ -16,8 +17,10 @@ export async function guardedImport(
 ): Promise<unknown> {
   if (!existsSync(path)) return evaluate();
   const entry = resolve(path);
-  const guard = connectionGuard();
   const code = new LoadedCode(() => readSourceFacts(isConfig ? entriesBegunBy(entry) : [entry]));
+  // In the user's own process no scratch database can run, but a config may import the application of one.
+  if (commandScope() === undefined && !code.sources.hasScratch) return evaluate();
+  const guard = connectionGuard();
   if (isConfig) {
     // A config declares no database itself, but the modules that it imports may begin lasting work.
     code.isDeclared = code.sources.hasScratch;

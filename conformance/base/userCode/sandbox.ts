@@ -24,6 +24,9 @@ interface Class {
 
 export const isInSandbox = (): boolean => runInThisContext('globalThis') !== globalThis;
 
+/** Jest gives each test file a copy of `process`, which Node itself does not use. */
+export const realProcess = (): NodeJS.Process => runInThisContext('process') as NodeJS.Process;
+
 /**
  * Makes `instanceof` in a test runner's context accept the main context's instances too, as it
  * would without that runner. Does nothing in the main context.

@@ -4,7 +4,7 @@
  */
 import { readFileSync, realpathSync } from 'node:fs';
 import { urlsIn } from '../postgres/confinement/childEnvironment.ts';
-import type { SourceFacts } from '../runtime/guardedRun.ts';
+import type { SourceFacts } from '../postgres/confinement/loadedCode.ts';
 import { directImports, isProjectFile } from './codeClosure.ts';
 import { wrappersOfPostgres } from './externalClients.ts';
 import { candidatesOf } from './resolveImport.ts';
@@ -14,11 +14,7 @@ const stringOrComment = /('[^'\n]*'|"[^"\n]*"|`[^`]*`)|\/\/.*|\/\*[^]*?\*\//g;
 
 const codeOf = (path: string): string => readFileSync(path, 'utf8').replace(stringOrComment, '$1');
 
-/** A template stays, because it may hold expressions. */
-export const withoutProse = (code: string): string =>
-  code.replace(stringOrComment, (text) => (text.startsWith('`') ? text : ' '));
-
-export const importsAdapter = (path: string, name: string): boolean =>
+const importsAdapter = (path: string, name: string): boolean =>
   new RegExp(`['"\`]bisim/${name}['"\`]`).test(codeOf(path));
 
 export const namesScratchDatabase = (path: string): boolean =>
@@ -27,7 +23,7 @@ export const namesScratchDatabase = (path: string): boolean =>
 /** The option may also be a variable, or a shorthand. */
 const externalOption = /[{,]\s*['"]?external['"]?\s*(?:[,}]|:(?!\s*false\b))/;
 
-export function wrapsExternalStore(path: string): boolean {
+function wrapsExternalStore(path: string): boolean {
   const code = codeOf(path);
   return externalOption.test(code) && /\binterleave\b/.test(code);
 }

@@ -1,10 +1,5 @@
 /** The library's mutation testing, whose errors have their evidence in their messages. */
-import { inGuardedRun } from '../../base/userCode/valueRun.ts';
-import {
-  isBoundModel,
-  type BindingSource,
-  type BoundModel,
-} from '../../project/config/bindingFiles.ts';
+import type { BindingSource, BoundModel } from '../../project/config/bindingFiles.ts';
 import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { throwWithFullMessage } from '../../report/text/errorText.ts';
 import type { MutateReport } from '../../results/schemas/mutateReport.ts';
@@ -20,10 +15,7 @@ export async function mutateBinding<S>(
   options: MutateBindingOptions = {},
 ): Promise<MutateReport> {
   const path = pathOf(source);
-  if (path === undefined) {
-    const binding = isBoundModel(source) ? source.binding : source;
-    return inGuardedRun(Object(binding) as object, () => mutateInThisProcess(source, options));
-  }
+  if (path === undefined) return mutateInThisProcess(source, options);
   rejectInvalidOptions('mutateBinding', options);
   return startLibraryProcess().callAndClose('mutate', path, options);
 }

@@ -9,7 +9,6 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { asExternalWork } from '../../base/runtime/guardedRun.ts';
 import { realTimers } from '../../base/runtime/realTimers.ts';
 import { fromSentError, type SentError } from './sentError.ts';
 
@@ -90,16 +89,13 @@ export class OwnProcess<J extends Jobs> {
   #nextId = 0;
 
   constructor({ entry, environment, isLikeThread }: ProcessSettings) {
-    // The run of another binding may be under way in this thread, and must not confine this process.
-    const child = asExternalWork(() =>
-      fork(entry, {
-        execArgv: inheritedFlags(isLikeThread),
-        // Node passes this variable on, unless the child has a value of its own.
-        env: { ...(callersEnvironment ?? process.env), ...environment, NODE_V8_COVERAGE: '' },
-        serialization: 'advanced',
-        stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      }),
-    );
+    const child = fork(entry, {
+      execArgv: inheritedFlags(isLikeThread),
+      // Node passes this variable on, unless the child has a value of its own.
+      env: { ...(callersEnvironment ?? process.env), ...environment, NODE_V8_COVERAGE: '' },
+      serialization: 'advanced',
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    });
     this.#child = child;
     forward(child.stdout as Socket | undefined, isLikeThread ? process.stdout : process.stderr);
     forward(child.stderr as Socket | undefined, process.stderr);

@@ -1,12 +1,12 @@
 /** `bisim replay` as a function of the library. */
 import { resolve } from 'node:path';
-import { inGuardedRun } from '../../base/userCode/valueRun.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
 import {
   packGraph,
   unpackGraph,
   type PackedGraph,
 } from '../../checks/replay/shards/packedTraces.ts';
-import { acceptMainContextInstances, isInSandbox } from '../../base/userCode/sandbox.ts';
+import { acceptMainContextInstances } from '../../base/userCode/sandbox.ts';
 import {
   replayBoundModel,
   type BindingReplay,
@@ -55,7 +55,6 @@ const optionNames = exhaustiveFieldList<ReplayBindingOptions>()([
   'memoryMb',
   'jar',
   'cache',
-  'here',
   'signal',
   'from',
   'onDetail',
@@ -85,15 +84,19 @@ export async function replayBinding<S>(
   options: ReplayBindingOptions = {},
 ): Promise<ReplayOutcome> {
   acceptMainContextInstances();
+  if ('here' in options)
+    throw new UsageError(
+      'unknown-option',
+      'replayBinding has no option `here`: remove it, or pass the value of a binding that has no scratch store',
+      'A path runs in a process of its own, and a value in this thread.',
+    );
   if (isBoundModel(source)) return replayWithText(source, options);
   rejectUnknownOptions('replayBinding', options, optionNames);
   rejectInvalidOptions('replayBinding', options);
   const path = pathOf(source);
-  // Under Jest, a file that Bisim loads would share neither the modules nor the environment of the test.
-  if (path === undefined || (options.here === true && !isInSandbox()))
-    return replayInThisProcess(source, options);
+  if (path === undefined) return replayInThisProcess(source, options);
   const own = startLibraryProcess();
-  return unpackOutcome(await own.callAndClose('replay', path, { ...options, here: false }));
+  return unpackOutcome(await own.callAndClose('replay', path, options));
 }
 
 export async function replayInThisProcess<S>(
@@ -103,16 +106,16 @@ export async function replayInThisProcess<S>(
   const { config: cfg, timeoutMs } = options;
   const from = resolve(options.from ?? '.');
   const bound = await openAnyBinding(source, { from, cfg, timeout: timeoutMs && timeoutMs / 1000 });
-  return replayWithText(bound, { ...options, from, ...(bound.isInMemory && { here: true }) });
+  return replayWithText(bound, { ...options, from });
 }
 
 async function replayWithText(
   bound: BoundModel | BoundCode,
   options: ReplayBindingOptions,
 ): Promise<ReplayOutcome> {
-  const { report, graph, ...rest } = await inGuardedRun(bound.binding, () =>
-    replayBoundModel(bound, options),
-  ).catch(throwWithFullMessage);
+  const { report, graph, ...rest } = await replayBoundModel(bound, options).catch(
+    throwWithFullMessage,
+  );
   const traces = report.failures.map(({ trace }) => trace && withChecksum(trace));
   return {
     ...rest,

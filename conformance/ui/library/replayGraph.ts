@@ -5,7 +5,6 @@
  * their time limit.
  */
 import { UsageError } from '../../base/errors/usageError.ts';
-import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import type { Binding } from '../../project/binding/binding.ts';
 import type { RunningBinding } from '../../project/binding/runningBinding.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
@@ -184,7 +183,7 @@ export async function walkRunning<S>(
     );
   rejectUnknownFields(binding);
   const walkOptions = { ...options, ...callbacksWithText(options) };
-  const run = await inGuardedRun(binding, () => walkWithinLimit(graph, binding, walkOptions));
+  const run = await walkWithinLimit(graph, binding, walkOptions);
   const failed = run.failed.map(({ number, failure }) => ({ number, failure: withText(failure) }));
   const facts: RunFacts = {
     evidence: run.steps,

@@ -18,8 +18,7 @@ export interface VerifyOptions extends Omit<VerifyRequest, 'baseline' | 'tier'> 
   /** Variables to add to the process of its own. Without one, they only affect `progress`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   /**
-   * Whether to run in a process of its own. Default: true, unless both `from` and `progress` are
-   * given.
+   * Whether to run in a process of its own, which a binding with a scratch store needs. Default: true.
    */
   readonly isolated?: boolean;
 }
@@ -54,13 +53,8 @@ const optionNames = exhaustiveFieldList<VerifyOptions>()([
  */
 export async function verify(options: Partial<VerifyOptions> = {}): Promise<VerifyResult> {
   rejectUnknownOptions('verify', options, optionNames);
-  const {
-    from,
-    progress,
-    environment = process.env,
-    signal = new AbortController().signal,
-  } = options;
-  const { isolated = from === undefined || progress === undefined } = options;
+  const { progress, environment = process.env, signal = new AbortController().signal } = options;
+  const { isolated = true } = options;
   if (isolated) return verifyInOwnProcess(options);
   const { verifyInThisProcess } = await import('./verifyInThisProcess.ts');
   const sink = progress ?? { write: () => true };

@@ -1,6 +1,5 @@
 /** The work of the matcher `toConform`. It runs in the thread or the process that has the binding. */
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
-import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import { withModelFindings } from '../../checks/replay/findings.ts';
 import { judgeAsListed } from '../../checks/replay/judgeAsListed.ts';
 import { rejectUnknownOptions } from '../../project/binding/fields.ts';
@@ -57,13 +56,11 @@ export async function checkConformance(
   // Under `.not`, the failure is not shown, so the spec is not needed to find its false guard.
   const spec = isNegated ? undefined : files;
   const suite = { binding, bindingPath: code.path, timeoutMs, policy, files: spec };
-  const run = await inGuardedRun(binding, () =>
-    replayInThisThread({ graph, facts }, suite, {
-      settings,
-      guardSpec: { files },
-      ...(signal && { signal }),
-    }),
-  );
+  const run = await replayInThisThread({ graph, facts }, suite, {
+    settings,
+    guardSpec: { files },
+    ...(signal && { signal }),
+  });
   if (run.failures.every(({ kind }) => kind === 'empty')) assertPassed(run);
   if (run.verdict === 'ok' && !isNegated) {
     const { claims, gaps } = withModelFindings(run.findings, model.findings);

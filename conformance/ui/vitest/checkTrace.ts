@@ -1,7 +1,6 @@
 /** Replays saved failures and schedules, counterexamples, and traces of other tools on the code. */
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { inGuardedRun } from '../../base/userCode/valueRun.ts';
 import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
 import { exhaustiveFieldList } from '../../project/binding/fields.ts';
 import { hasSpec, needsSpec } from '../../project/binding/specFreeBinding.ts';
@@ -84,7 +83,7 @@ export async function checkTrace(
   const { binding } = code;
   const files = hasSpec(binding) ? await filesOf(code, options) : undefined;
   const check = (): Promise<void> => checkWholeTrace(trace, code, files, options.seed ?? 1);
-  return inGuardedRun(binding, () => runThenClose(binding, check));
+  return runThenClose(binding, check);
 }
 
 async function filesOf(

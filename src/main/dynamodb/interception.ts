@@ -2,22 +2,13 @@
  * Keeps the code's own DynamoDB clients from reaching a real table. A client of a loaded copy of the
  * SDK is redirected in `send`. Any other, such as a bundled one, is stopped in `http.request`.
  *
- * A request is attributed by its asynchronous context. Another test of the process is affected only if it
- * writes during a run, because it then looks like a module's background work. The wrappers stay, because
- * the code may try again after its run.
+ * This happens only in Bisim's own process, from the declaration of the tables on. The wrappers stay,
+ * because the code may try again after its run.
  */
 import http from 'node:http';
 import https from 'node:https';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
-import {
-  commandScope,
-  currentHost,
-  currentRun,
-  refuse,
-  storeError,
-  suspectedRuns,
-} from 'bisim/internal/guard';
-import type { GuardedRun } from 'bisim/internal/guard';
+import { commandScope, currentHost, refuse, storeError } from 'bisim/internal/guard';
 import type { StoreHost } from 'bisim/store';
 import { loadSdk, maxAttemptsOf, noConnection, redirected, type Client } from './sdkClients.ts';
 import type { Session } from './session.ts';
@@ -25,7 +16,7 @@ import type { Session } from './session.ts';
 type Send = (this: object, ...args: unknown[]) => unknown;
 
 export const sessions = new WeakMap<StoreHost, Session>();
-/** The jobs that have declared tables, the instances and runs that have asked for them, and the jobs' clients. */
+/** The jobs that have declared tables, the instances that have asked for them, and the jobs' clients. */
 const guarded = new WeakSet<object>([noConnection]);
 const wrapped = new WeakSet<object>();
 
@@ -34,27 +25,6 @@ const isGuarded = (): boolean =>
 
 const earlyAdvice =
   'Await `tables.client(runtime)` first in `start`, and send no requests from `close` or from the background work of a module.';
-const readingOperation = /^_?((Batch|Transact)?Get|Query|Scan|Describe|List)/;
-
-/** The runs in a test runner's thread that this request would fail, if it is not redirected. */
-function runsBrokenBy(operation: string): GuardedRun[] {
-  if (readingOperation.test(operation)) return [];
-  const isStarting = currentHost()?.isServingActions === false;
-  return suspectedRuns().filter((run) => guarded.has(run) || (isStarting && run.hints.dynamodb));
-}
-
-/** The request gets no answer, because a retry might come after the run. */
-function stopWrite(runs: readonly GuardedRun[]): Promise<never> {
-  const owners = [...runs, currentHost() ?? []].flat();
-  const fail = (error: Error): void => owners.forEach((owner) => owner.fail(error));
-  const refusal = refuse({ fail }, (line) =>
-    storeError(
-      `a DynamoDB write at ${line} was stopped, because it came before \`tables.client(runtime)\` or outside an instance`,
-      `${earlyAdvice} If the request is that of another test, give Bisim the path of the binding, which then runs in a process of its own.`,
-    ),
-  );
-  return refusal.catch(() => new Promise(() => undefined));
-}
 
 function stopEarlyRequest(): Promise<never> {
   const error = storeError(
@@ -77,12 +47,9 @@ function wrapSend(prototype: { send: Send }): void {
     const isDynamoDb = String(client.config.serviceId).startsWith('DynamoDB');
     const { requestHandler } = client.config;
     if (!isDynamoDb) return original.apply(this, args);
-    if (!isGuarded() && !guarded.has(requestHandler)) {
-      const runs = runsBrokenBy((Object(args[0]) as object).constructor.name);
-      return runs.length === 0 ? original.apply(this, args) : stopWrite(runs);
-    }
+    if (!isGuarded() && !guarded.has(requestHandler)) return original.apply(this, args);
     // A module's timer may outlive its job.
-    if (commandScope() !== undefined) guarded.add(requestHandler);
+    guarded.add(requestHandler);
     const host = currentHost();
     const session = host && sessions.get(host);
     const site = host?.captureSite(send) ?? {};
@@ -110,15 +77,12 @@ function wrapRequest(module: { request: Send }): void {
       .flatMap((arg) => Object.entries((arg as http.RequestOptions | undefined)?.headers ?? {}))
       .find(([name]) => name.toLowerCase() === 'x-amz-target')?.[1] as unknown;
     const [service = '', operation = ''] = String(target).split('.');
-    if (!service.startsWith('DynamoDB')) return original.apply(this, args);
-    const runs = runsBrokenBy(operation);
-    if (!isGuarded() && runs.length === 0) return original.apply(this, args);
+    if (!service.startsWith('DynamoDB') || !isGuarded()) return original.apply(this, args);
     const error = storeError(
       `${operation} was stopped, because its DynamoDB client cannot be redirected to the scratch tables`,
       'Pass the code the client from `await tables.client(runtime)`, or import its sources instead of a bundle.',
     );
     currentHost()?.fail(error);
-    for (const run of runs) run.fail(error);
     throw error;
   };
   syncBuiltinESMExports();
@@ -137,12 +101,9 @@ export function interceptClients(): void {
   for (const { __Client: base } of [loadSdk(), ...copies])
     if (base) wrapOnce(base.prototype, wrapSend);
   for (const module of [http, https]) wrapOnce(module, wrapRequest);
-  const scope = commandScope();
-  if (scope !== undefined) guarded.add(scope);
+  guarded.add(commandScope()!);
 }
 
 export function guardInstance(host: StoreHost): void {
   guarded.add(host);
-  const run = currentRun();
-  if (run !== undefined) guarded.add(run);
 }

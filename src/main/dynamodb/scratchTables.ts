@@ -3,7 +3,7 @@
  *
  * @module bisim/dynamodb
  */
-import { storeError } from 'bisim/internal/guard';
+import { requireOwnProcess, storeError } from 'bisim/internal/guard';
 import { hostOf, type StoreHost } from 'bisim/store';
 import type { Reply, ScratchApi } from '../../api/scratch/scratchApi.ts';
 import { importBundle } from '../bundle.ts';
@@ -25,8 +25,12 @@ const neverTried = [
   'rare retries and combinations (see bisim explain store-choices-off)',
 ];
 
-/** Declares tables for the instances of a deterministic binding. */
+/**
+ * Declares tables for the instances of a deterministic binding. The binding must be given by its path:
+ * this throws if a test imports it.
+ */
 export function scratchTables(options: ScratchTablesOptions): ScratchTables {
+  requireOwnProcess('scratchTables');
   const settings = toSettings(options);
   let opened: Promise<ScratchApi> | undefined;
   const store = { close: async (): Promise<void> => void (opened = undefined) };

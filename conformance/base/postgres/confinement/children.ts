@@ -16,8 +16,7 @@ import { callerLine } from '../refusal.ts';
 import type { ScratchAddress } from './childEnvironment.ts';
 import { childAdvice, planChild } from './childPlan.ts';
 import type { ChildPlan, ChildRequest, ChildRights } from './childPlan.ts';
-import { Patches, realProcess } from './patches.ts';
-import type { RedirectedEnvironment } from './realEnvironment.ts';
+import { Patches } from './patches.ts';
 
 /** The part of a run that starts a child. */
 export interface Parent extends ChildRights {
@@ -29,8 +28,6 @@ export interface Parent extends ChildRights {
 export interface ChildWatcher {
   /** A child is left alone if this returns undefined. */
   findParent(request: ChildRequest): Parent | undefined;
-  /** Present while the real environment names the scratch database. */
-  readonly environment?: RedirectedEnvironment | undefined;
 }
 
 /** The value of `orderVariable`. The password stays out of the files. */
@@ -120,12 +117,12 @@ interface SpawnOptions {
  * the exports themselves would miss code that has imported them earlier.
  */
 function spawners(): object[] {
-  const real = realProcess() as NodeJS.Process & { binding(name: string): object };
+  const internals = process as NodeJS.Process & { binding(name: string): object };
   const silence = new Patches();
   // Under --pending-deprecation, Node would warn the user of our call.
-  silence.replace(real, 'noDeprecation', true);
+  silence.replace(process, 'noDeprecation', true);
   try {
-    return [childProcess.ChildProcess.prototype, real.binding('spawn_sync')];
+    return [childProcess.ChildProcess.prototype, internals.binding('spawn_sync')];
   } finally {
     silence.remove();
   }
@@ -134,47 +131,33 @@ function spawners(): object[] {
 function interceptProcesses(patches: Patches, spawner: object, watcher: ChildWatcher): void {
   patches.wrap<object>(spawner, 'spawn', (original) => {
     return function (given) {
-      const { environment } = watcher;
       const options = given as SpawnOptions;
       const entries = options.envPairs.map((pair) => pair.split(/(?<!^)=(.*)/s, 2));
-      const inherited = Object.fromEntries(entries) as NodeJS.ProcessEnv;
       const request: ChildRequest = {
         args: options.args.map(String),
-        env: environment?.withoutRedirection(inherited) ?? inherited,
+        env: Object.fromEntries(entries) as NodeJS.ProcessEnv,
         directory: options.cwd || '.',
         input: String(options.input ?? ''),
       };
       const parent = watcher.findParent(request);
-      if (parent === undefined && environment === undefined) return original.call(this, given);
+      if (parent === undefined) return original.call(this, given);
       let result: unknown;
       const start: Start = ({ args, env }) => {
         const envPairs = Object.entries(env).map((entry) => entry.join('='));
         result = original.call(this, { ...options, args, envPairs });
         return this instanceof childProcess.ChildProcess ? this : (result as Started);
       };
-      if (parent === undefined) start(request);
-      else launch(parent, 'child process', request, start);
+      launch(parent, 'child process', request, start);
       return result;
     };
   });
 }
 
-let isStartingThread = false;
-
-/** Whether the thread that is being constructed has passed through the patch of `Worker`. */
-export const isPatchedStart = (): boolean => isStartingThread;
-
 function interceptThreads(patches: Patches, watcher: ChildWatcher): void {
   const guarded = new Proxy(workerThreads.Worker, {
     construct(target, [file, options]: [string, WorkerOptions?], newTarget) {
-      const create = (settings?: WorkerOptions): EventEmitter => {
-        isStartingThread = true;
-        try {
-          return Reflect.construct(target, [file, settings], newTarget) as EventEmitter;
-        } finally {
-          isStartingThread = false;
-        }
-      };
+      const create = (settings?: WorkerOptions): EventEmitter =>
+        Reflect.construct(target, [file, settings], newTarget) as EventEmitter;
       const given = options?.env ?? process.env;
       const env = typeof given === 'symbol' ? process.env : given;
       const request = { args: [], env, directory: '.', input: '' };
@@ -184,8 +167,7 @@ function interceptThreads(patches: Patches, watcher: ChildWatcher): void {
         parent?.noteChild(`the thread started at ${callerLine()}`);
         return create(options);
       }
-      if (parent === undefined)
-        return create(watcher.environment ? { ...options, env: given } : options);
+      if (parent === undefined) return create(options);
       let worker: EventEmitter | undefined;
       launch(parent, 'thread', request, (plan) => {
         worker = create({ ...options, env: plan.env });

@@ -1,8 +1,17 @@
-import type { SourceFacts } from '../../runtime/guardedRun.ts';
 import type { StoreHost } from '../../runtime/storeHost.ts';
 import { databaseOf, urlsIn } from './childEnvironment.ts';
 import type { ChildRequest } from './childPlan.ts';
 import type { Address } from './use.ts';
+
+/** What the source files say before they have run. */
+export interface SourceFacts {
+  /** Whether they are certain to declare a scratch database. */
+  readonly hasScratch: boolean;
+  /** The files that wrap a client of PostgreSQL with `external: true`. */
+  externalFiles(): readonly string[];
+  /** The URLs of the database that the scratch one stands in for. An import may still set their variables. */
+  realUrls(): string[];
+}
 
 const noSources: SourceFacts = { hasScratch: false, externalFiles: () => [], realUrls: () => [] };
 
@@ -46,7 +55,7 @@ export class LoadedCode {
   readonly #admittedDatabases = new Set<string | undefined>();
   readonly #unguarded = new Set<string>();
 
-  /** `readSources` is called only if its answer matters. It is absent if a test runner has imported the code. */
+  /** `readSources` is called only if its answer matters. It is absent if no import is known. */
   constructor(private readonly readSources?: () => SourceFacts) {}
 
   get sources(): SourceFacts {
@@ -55,6 +64,11 @@ export class LoadedCode {
 
   get isGuarded(): boolean {
     return this.isDeclared || (this.isLoading && this.sources.hasScratch);
+  }
+
+  /** Whether its sources wrap an external store on PostgreSQL. */
+  get wrapsPostgres(): boolean {
+    return this.sources.externalFiles().length > 0;
   }
 
   get hasExternalStore(): boolean {
@@ -101,13 +115,6 @@ export class LoadedCode {
   noteUnguarded(what: string): void {
     this.#unguarded.add(what);
     this.#noteGap();
-  }
-
-  /** `host` is the instance that uses the child, if any. */
-  noteUnconfined(text: string, host = this.#latest): void {
-    const next =
-      'Give the binding by its path instead of importing it. Bisim then guards its imports too.';
-    host?.noteGap({ id: 'unguarded-connection', text, next });
   }
 
   #noteGap(): void {

@@ -1,6 +1,6 @@
 /** Watches for the add-ons that reach PostgreSQL without a socket of Node. */
 import { databaseOf } from './childEnvironment.ts';
-import { Patches, realProcess } from './patches.ts';
+import { Patches } from './patches.ts';
 import type { Interceptor } from './use.ts';
 
 /** What Prisma, up to version 6, gives to its query engine. */
@@ -21,7 +21,6 @@ export function guardPrismaEngine(engineClass: EngineClass, intercept: Intercept
       if (adapter || !/^[^/\n]*\bprovider\s*=\s*"postgres/m.test(datamodel)) return engine;
       const variable = /^[^/\n]*\burl\s*=\s*env\("(\w+)"/m.exec(datamodel)?.[1] ?? '';
       const database = databaseOf(Object.values(datasourceOverrides)[0] ?? env[variable] ?? '');
-      // These stay with the engine, which a later run could not find again.
       const patches = new Patches();
       const use = { address: () => ({ database }), text: '', socket: engine, isOpaque: true };
       for (const name of ['query', 'startTransaction'])
@@ -40,7 +39,7 @@ export function interceptAddOns(
   intercept: Interceptor,
   onUnguarded: (name: string) => void,
 ): void {
-  patches.wrap(realProcess(), 'dlopen', (original) => (...args) => {
+  patches.wrap(process, 'dlopen', (original) => (...args) => {
     original.apply(process, args);
     const [module, path] = args as [{ exports?: { QueryEngine?: EngineClass } }, string];
     const { exports } = module;

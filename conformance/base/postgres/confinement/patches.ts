@@ -1,11 +1,7 @@
 /** Replaces members of Node and of libraries, and puts them back. */
 import { syncBuiltinESMExports } from 'node:module';
-import { runInThisContext } from 'node:vm';
 
 type Method<This> = (this: This, ...args: unknown[]) => unknown;
-
-/** Jest gives each test file a copy of `process`, which Node itself does not use. */
-export const realProcess = (): NodeJS.Process => runInThisContext('process') as NodeJS.Process;
 
 export class Patches {
   readonly #undoings: (() => void)[] = [];
@@ -34,10 +30,6 @@ export class Patches {
     this.replace(holder, name, function (this: This, ...args: unknown[]) {
       return current().apply(this, args);
     });
-  }
-
-  onRemove(undo: () => void): void {
-    this.#undoings.unshift(undo);
   }
 
   /** Call this after patching an export of one of Node's modules, so that named imports follow. */

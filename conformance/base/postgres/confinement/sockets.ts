@@ -61,23 +61,17 @@ function filterReplies(patches: Patches, socket: Socket, filter: (chunk: Buffer)
   });
 }
 
-/** The sockets whose replies pass through a session. One may outlast the watch that began it. */
-const filteredSockets = new WeakSet<Socket>();
-
 /** One connection, from the first bytes that are seen of it. */
 class WatchedSocket {
   readonly #reader: ClientMessages;
   readonly #patches = new Patches();
   #session: WireSession | undefined;
   #isStopped = false;
-  #isReleased = false;
 
   constructor(
     private readonly socket: Socket,
     private readonly opening: Opening | undefined,
     private readonly intercept: Interceptor,
-    /** Holds this object for as long as it filters the replies. */
-    private readonly filtering: Set<WatchedSocket>,
   ) {
     this.#reader = new ClientMessages(opening === undefined && socket.bytesWritten > 0);
   }
@@ -107,10 +101,9 @@ class WatchedSocket {
     refusal.catch((error: unknown) => this.socket.destroy(error as Error));
   }
 
-  /** Stops filtering the replies, as soon as the client can do without. */
+  /** Stops filtering the replies. */
   release(): void {
-    this.#isReleased = true;
-    if (this.socket.destroyed || this.#session?.isSettled === true) this.#patches.remove();
+    this.#patches.remove();
   }
 
   #ask({ type, text }: ClientMessage): Answer {
@@ -127,18 +120,9 @@ class WatchedSocket {
 
   #beginSession({ type }: ClientMessage): void {
     const { socket } = this;
-    if (type === 'encryption' || filteredSockets.has(socket)) return;
+    if (type === 'encryption' || this.#session !== undefined) return;
     const session = new WireSession(type === 'opening' || type === 'p');
     this.#session = session;
-    filteredSockets.add(socket);
-    this.filtering.add(this);
-    const remove = (): void => this.#patches.remove();
-    socket.prependListener('close', remove);
-    this.#patches.onRemove(() => {
-      filteredSockets.delete(socket);
-      this.filtering.delete(this);
-      socket.off('close', remove);
-    });
     filterReplies(this.#patches, socket, (chunk) => {
       if (this.#isStopped) return Buffer.alloc(0);
       const received = session.receive(chunk);
@@ -146,7 +130,6 @@ class WatchedSocket {
         this.stop(received.refused.onWrite());
         return Buffer.alloc(0);
       }
-      if (this.#isReleased) this.release();
       return received.bytes;
     });
   }
@@ -155,18 +138,11 @@ class WatchedSocket {
 export function interceptSockets(patches: Patches, intercept: Interceptor): void {
   const openings = new WeakMap<Socket, Opening>();
   const watches = new WeakMap<Socket, WatchedSocket>();
-  const filtering = new Set<WatchedSocket>();
-  patches.onRemove(() => filtering.forEach((watch) => watch.release()));
 
   function watchOf(socket: Socket): WatchedSocket {
     const known = watches.get(socket);
     if (known !== undefined) return known;
-    const watch = new WatchedSocket(
-      socket,
-      openings.get(transportOf(socket)),
-      intercept,
-      filtering,
-    );
+    const watch = new WatchedSocket(socket, openings.get(transportOf(socket)), intercept);
     watches.set(socket, watch);
     return watch;
   }

@@ -62,12 +62,6 @@ export class WireSession {
     if (isLoggingIn) this.#exchanges.push({ isOurs: [] });
   }
 
-  /** Whether the client can do without `receive` from now on. */
-  get isSettled(): boolean {
-    const isAwaitingOurs = this.#exchanges.some(({ isOurs }) => isOurs.includes(true));
-    return this.isLost || (this.#pending.length === 0 && !isAwaitingOurs);
-  }
-
   /** Returns what to send in place of the message. */
   send({ type, bytes, text = '' }: ClientMessage, readOnly: ReadOnly | undefined): Buffer {
     if (this.isLost) return bytes;

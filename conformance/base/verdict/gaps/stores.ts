@@ -91,9 +91,6 @@ export const storeGaps = {
       'A child process, a thread, a native add-on or background work may have used another database.',
     why: 'Such statements are not checked for races, and may change real data.',
     next: 'Send its statements through the pool from `database.pool`. If it changes no data that matters, accept this gap in `gaps.accept` of bisim.config.ts.',
-    details:
-      "That includes a thread or a process that a test's own imports or hooks had started, and " +
-      'one that a binding which was given as a value started before `database.pool`.',
   },
   'no-spec': {
     class: 'scope',

@@ -2,7 +2,7 @@
  * Keeps the searched code from ending the process. A binding that is given as a value runs in its
  * caller's thread, whose end would lose the failure that the replay has already found.
  */
-import { realProcess } from '../../../base/postgres/confinement/patches.ts';
+import { realProcess } from '../../../base/userCode/sandbox.ts';
 import { firstLineOf } from './formulas.ts';
 
 /** Runs synchronous work, in which `process.exit` throws. */

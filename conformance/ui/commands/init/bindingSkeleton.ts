@@ -140,10 +140,9 @@ ${listed(types.variables)}    return todo('observe');
 `;
 }
 
-export const testSkeleton = (bindingImport: string, isGuided: boolean): string =>
+export const testSkeleton = (bindingPath: string, isGuided: boolean): string =>
   `/** Model-based test: the code must take every step that the model allows, and no other. */
 import { conformanceSuite } from 'bisim/vitest';
-import { binding } from ${quoteString(bindingImport)};
 
-conformanceSuite(binding${isGuided ? ", { mode: 'guided' }" : ''});
+conformanceSuite(${quoteString(bindingPath)}${isGuided ? ", { mode: 'guided' }" : ''});
 `;

@@ -13,6 +13,8 @@ export interface ProjectExample {
   readonly bisimCommands: readonly string[];
   /** The packages that it needs besides the tools, with their ranges. */
   readonly packages?: Readonly<Record<string, string>>;
+  /** Lines for the job of its workflow, which start the server that it needs. */
+  readonly jobSettings?: string;
 }
 
 /** An example that needs no package.json. */
@@ -92,12 +94,22 @@ export const projectExamples = {
       'test/seats.test.ts',
       'bisim.config.ts',
     ]),
-    packages: { '@electric-sql/pglite': '^0.6.0', '@types/pg': '^8.11.0', pg: '^8.11.0' },
+    packages: { '@types/pg': '^8.11.0', pg: '^8.11.0' },
+    jobSettings: `    services:
+      postgres:
+        image: postgres:17
+        env:
+          POSTGRES_PASSWORD: bisim
+        ports: ['5432:5432']
+        options: --health-cmd "pg_isready -h 127.0.0.1" --health-interval 2s --health-retries 30
+    env:
+      POSTGRES_URL: postgres://postgres:bisim@127.0.0.1/postgres
+`,
     notes: [
-      'Set POSTGRES_URL to a server on which you may create databases, as in postgres://user:password@localhost/postgres.',
+      'The tests need a PostgreSQL server on which you may create databases. To start one: docker run -d -p 127.0.0.1:5432:5432 -e POSTGRES_PASSWORD=bisim postgres',
+      'Name it in POSTGRES_URL, as in postgres://postgres:bisim@127.0.0.1/postgres.',
       'To see a race, replace IS NULL FOR UPDATE with IS NULL in src/seats.ts.',
       'The tests then fail with a schedule in which two clients find the seat free, and both book it.',
-      'Without POSTGRES_URL they run on PGlite, which cannot produce that race.',
     ],
     bisimCommands: ['replay test/seatsRaces.ts', 'replay test/seatsBinding.ts', 'verify'],
   },

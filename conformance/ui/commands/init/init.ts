@@ -67,6 +67,7 @@ export interface ProjectContent {
   /** The tests fail until the user has completed the binding, with the help of those subcommands. */
   readonly isSkeleton?: boolean;
   readonly packages?: Readonly<Record<string, string>>;
+  readonly jobSettings?: string;
 }
 
 export async function init({ kind = 'pure', ...options }: InitOptions): Promise<Outcome> {
@@ -99,7 +100,7 @@ export async function writeProject(
   const tarball = `vendor/bisim-${version}.tgz`;
   const toolkitSpecifier = `file:${tarball}`;
   const needs = (path: string): boolean => !isAddition || !exists(join(folder, path));
-  const workflow = planWorkflow(folder, manager);
+  const workflow = planWorkflow(folder, manager, content.jobSettings);
   const needsWorkflow = needs(workflowPath) && !(isAddition && workflow.isAtRoot);
   const example = {
     ...content.files,

@@ -109,7 +109,7 @@ export async function initFrom(options: InitFromOptions): Promise<Outcome> {
   const typesFile = join(folder, typesPath);
   const keepsTypes = exists(typesFile) && readHeader(readFileSync(typesFile, 'utf8')) !== undefined;
   const paths = { name, spec: pathFrom(folder, files.module), cfg: pathFrom(folder, files.cfg) };
-  const suite = testSkeleton(`./${name}Binding${importExtension}`, row.mode === 'guided');
+  const suite = testSkeleton(`./${name}Binding.ts`, row.mode === 'guided');
   const content: ProjectContent = {
     files: {
       ...copies,

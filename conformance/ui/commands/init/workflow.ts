@@ -27,10 +27,12 @@ export interface Workflow {
   readonly isAtRoot: boolean;
 }
 
-export function planWorkflow(folder: string, manager: PackageManager): Workflow {
+export function planWorkflow(folder: string, manager: PackageManager, jobSettings = ''): Workflow {
   const { name, version = 'latest' } = manager;
   const template = readTemplate({ template: `project/${name}`, path: workflowPath });
-  const text = template.replace(`${name}@latest`, `${name}@${version}`);
+  const text = template
+    .replace(`${name}@latest`, `${name}@${version}`)
+    .replace(/^ +steps:/m, (line) => jobSettings + line);
   // Git follows no symbolic link, so the folder belongs to the repository around its target.
   const realFolder = realPath(folder);
   const root = findGitRoot(realFolder);

@@ -1,5 +1,4 @@
 /** Model-based test: the code must take every step that the model allows, and no other. */
 import { conformanceSuite } from 'bisim/vitest';
-import { lock } from './lockBinding.ts';
 
-conformanceSuite(lock);
+conformanceSuite('./lockBinding.ts');

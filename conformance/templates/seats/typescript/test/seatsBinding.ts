@@ -4,7 +4,6 @@ import { scratchDatabase, type ScratchPool } from 'bisim/postgres';
 import { book, cancel, schema } from '../src/seats.ts';
 
 // Bisim creates a database on this server, resets it for each run, and drops it afterwards.
-// Without a URL it uses PGlite, which cannot produce a race between two open transactions.
 const database = scratchDatabase({ url: process.env['POSTGRES_URL'], schema });
 
 export const seats = defineRunningBinding<{ pool: ScratchPool }>({

@@ -59,7 +59,6 @@ describe('WireSession', () => {
         session.send(query!, { onWrite: () => expect.unreachable() });
         const received = receiveInParts(session, Buffer.concat([set, rows, set, set, rows]), cuts);
         expect(received).toEqual(Buffer.concat([set, rows, set, rows]));
-        expect(session.isSettled).toBe(true);
       }),
     );
   });
