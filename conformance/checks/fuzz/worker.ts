@@ -5,6 +5,7 @@ import { repeatedKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { holdOutput, releaseOutput } from '../../base/userCode/heldOutput.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cell, type FuzzJob } from './fuzzInThread.ts';
@@ -14,6 +15,8 @@ import { NodeError, type Nodes } from './protocol.ts';
 import { measureCode } from '../../base/codeCoverage/measureCode.ts';
 
 const progressIntervalMs = 100;
+
+holdOutput();
 
 export const run = createJobHandler<FuzzJob, FuzzReport, [string, boolean] | FuzzReport>(
   'fuzz',
@@ -28,6 +31,7 @@ export const run = createJobHandler<FuzzJob, FuzzReport, [string, boolean] | Fuz
       report([text, isFailure]);
     };
     const result = await fuzzNodes(nodes, { ...job.search, signal, onProgress, onFailure: report });
+    releaseOutput(result.verdict === 'violation');
     return { ...result, code: await meter.finish() };
   },
 );

@@ -10,6 +10,7 @@ import { sampleFindings } from '../../checks/linearize/readings/reviewInMemory.t
 import { kv } from '../../checks/linearize/models/kv.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
 import { type Operation } from '../../project/binding/operation.ts';
+import { holdOutput, releaseOutput } from '../../base/userCode/heldOutput.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
 import { onlyExport } from '../../base/userCode/onlyExport.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
@@ -173,11 +174,18 @@ function checkRun(result: unknown): CheckedRun {
 
 let harnessPromise: Promise<Harness> | undefined;
 
+holdOutput();
+
 export const run = createJobHandler<HarnessJob, HarnessDescription | CheckedRun, never>(
   'harness',
   async (job) => {
     const harness = await (harnessPromise ??= load(workerData as HarnessSetup));
-    if (job.kind !== 'describe') return checkRun(await performJob(harness, job));
+    if (job.kind !== 'describe') {
+      const checked = checkRun(await performJob(harness, job));
+      // A control is meant to fail.
+      if (checked.failure !== undefined && job.kind !== 'control') releaseOutput(true);
+      return checked;
+    }
     const { follow, controls, required = [], followedMin = 1, fast, long } = harness;
     return {
       follows: follow !== undefined,

@@ -2,10 +2,14 @@
  * The entry point of a `verify` worker thread, which runs the tasks that it receives until the pool
  * closes.
  */
+import { holdOutput } from '../../base/userCode/heldOutput.ts';
 import { createJobHandler } from '../../project/tasks/workerJob.ts';
 import type { PooledTask, TaskProgress } from './pool.ts';
 import { runTask } from './runTask.ts';
 import type { TaskResult } from './task.ts';
+
+// This thread only imports the code. The threads that run it release their own output.
+holdOutput();
 
 export const run = createJobHandler<PooledTask, TaskResult, TaskProgress>(
   'verify',

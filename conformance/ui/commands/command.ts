@@ -8,6 +8,7 @@
  * - An error that nothing catches ends the command with a report, and never with a pass.
  * - Ctrl-C stops whatever a subcommand started before the process exits.
  */
+import { showAllOutput } from '../../base/userCode/heldOutput.ts';
 import { buildCommand, type Command, type CommandContext as Cli } from '@stricli/core';
 import type { Outcome } from '../../report/outcomes/outcome.ts';
 import { exitCodes } from '../../base/verdict/exitCodes.ts';
@@ -61,7 +62,10 @@ const commandFlags = {
       'Output format: text (default), json, junit, github, html, editor or lcov. FORMAT=FILE writes a file',
     ),
   ),
-  verbose: toggle('Also print statistics, all that was established, and accepted gaps', false),
+  verbose: toggle(
+    "Also print statistics, all that was established, accepted gaps, and your code's output",
+    false,
+  ),
   debug: toggle('Print stack traces with errors', false),
 } as const;
 
@@ -123,6 +127,7 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
     const body = await load();
     type ParsedFlags = FlagsOf<FlagTable> & CommandFlags;
     return function (this: CliContext, flagValues: ParsedFlags, ...rest: [string, ...string[]]) {
+      if (flagValues.verbose) showAllOutput();
       return runCommand(name, flagValues, this, (context) => {
         const { cwd } = context;
         const request = flagModelRequest(

@@ -6,6 +6,7 @@
  * - A model that fails its own check is never replayed.
  * - A model that cannot be explored is an error, as in `bisim replay`.
  */
+import { writeOwnOutput } from '../../base/userCode/heldOutput.ts';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { AnyBinding, AnyRunningBinding } from '../../project/binding/loadBinding.ts';
@@ -76,7 +77,7 @@ async function exploreModel(
   const { findings } = exploration;
   for (const warning of exploration.facts?.problems ?? [])
     if (!warning.restatesGap && warning.kind !== 'graph-counted')
-      process.stderr.write(`warning: ${files.name}: ${modelWarningText(warning)}\n`);
+      writeOwnOutput(`warning: ${files.name}: ${modelWarningText(warning)}\n`);
   const { facts: checkResult, missing, source } = exploration;
   if (checkResult === undefined) throw noJavaError(files, missing);
   const graph = await exploration.graph();

@@ -1,5 +1,6 @@
 /** The process in which a test of Vitest runs a binding that it has given by its path. It loads only one. */
 import { thread } from '../../base/runtime/storeHost.ts';
+import { holdOutput, releaseOutput } from '../../base/userCode/heldOutput.ts';
 import { keepParser } from '../../tla/tlc/resident/residentParser.ts';
 import { serveJobs } from '../library/serveJobs.ts';
 import { checkConformance, type CheckResult, type ConformRequest } from './checkConformance.ts';
@@ -26,7 +27,14 @@ let plan: SuitePlan | undefined;
 
 function withCode<T>(location: CodeLocation, use: (code: TestedCode) => Promise<T>): Promise<T> {
   const fail = (error: unknown): Promise<never> => Promise.reject(asTestError(error));
-  return loadTestedCode(location).then(use, fail);
+  return withOutputOnFailure(loadTestedCode(location).then(use, fail));
+}
+
+function withOutputOnFailure<T>(test: Promise<T>): Promise<T> {
+  return test.catch((error: unknown) => {
+    releaseOutput(true);
+    throw error;
+  });
 }
 
 const jobs: TestJobs = {
@@ -34,7 +42,7 @@ const jobs: TestJobs = {
     plan = await withCode(input, (code) => planSuite(code, input.options));
     return plan.outline;
   },
-  runTest: (index, { signal }) => plan!.run(index, signal),
+  runTest: (index, { signal }) => withOutputOnFailure(plan!.run(index, signal)),
   closeSuite: () => plan!.close(),
   checkTrace: (input, options) => withCode(input, (code) => checkTrace(code, input.trace, options)),
   checkConformance: (location, request) =>
@@ -49,6 +57,7 @@ const jobs: TestJobs = {
 };
 
 thread.job = {};
+holdOutput();
 // The parser ends with this process.
 keepParser();
 serveJobs(jobs);
