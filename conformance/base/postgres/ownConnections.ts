@@ -246,6 +246,10 @@ export class ConnectionGuard implements ChildWatcher {
     return parent;
   }
 
+  get hasScratchDatabase(): boolean {
+    return this.#jobCode?.isDeclared === true;
+  }
+
   get #jobCode(): LoadedCode | undefined {
     return thread.job && this.#codeByJob.get(thread.job);
   }

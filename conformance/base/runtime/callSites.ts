@@ -45,7 +45,10 @@ export function captureSite(
 }
 
 /** Records where promises and callbacks are created, which is slow, until the hook is disabled. */
-export function traceOrigins(isWanted: (resource: object) => boolean): AsyncHook {
+export function traceOrigins(
+  isWanted: (resource: object) => boolean,
+  countMax = resourcesMax,
+): AsyncHook {
   let count = 0;
   let isAsking = false;
   const init = (_id: number, _type: string, _trigger: number, resource: object): void => {
@@ -57,7 +60,7 @@ export function traceOrigins(isWanted: (resource: object) => boolean): AsyncHook
     if (!isTraced) return;
     siteByResource.set(resource, captureSite(init));
     count += 1;
-    if (count === resourcesMax) hook.disable();
+    if (count === countMax) hook.disable();
   };
   const hook = createHook({ init });
   return hook.enable();

@@ -9,6 +9,11 @@ export interface RuntimeOptions {
    * if calls wait for real sockets, processes or native add-ons. Default: true.
    */
   readonly autoAdvance?: boolean;
+  /**
+   * Test servers to which the code may send, each as `'localhost:6379'`, a host, a URL or the path of
+   * a Unix socket. Default: only scratch stores, external stores, and servers in the code's own thread.
+   */
+  readonly servers?: readonly string[];
 }
 
 /** Controls time, scheduling and messages for one instance of a deterministic binding. */

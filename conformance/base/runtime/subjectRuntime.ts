@@ -47,6 +47,9 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   /** While set, it decides when pauses end and when time passes. */
   controller: Controller | undefined;
   hasExternalStore = false;
+  hasBegunAction = false;
+  /** Whether the latest call of the binding is that of an action. */
+  isInAction = false;
   /** Whether a store may now decide the order of events, so that the run may not repeat. */
   hasStoreRace = false;
   readonly generatedIds: Set<string> = new Set();
@@ -79,7 +82,6 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   /** The first exception from a timer or other callback. */
   private failure: { readonly error: unknown } | undefined;
   private closed = false;
-  private hasBegunAction = false;
 
   constructor(
     private readonly source: RandomSource,
@@ -184,6 +186,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   /** Like `run`, but the runtime does not track the result, so no time passes for it. */
   enter<T>(call: () => T, isAction: boolean): T {
     this.hasBegunAction ||= isAction;
+    this.isInAction = isAction;
     // A controller may observe the code in the middle of an action that polls.
     if (isAction || this.controller === undefined) this.polling.beginCall(isAction);
     return currentEnvironment.run(this, call);

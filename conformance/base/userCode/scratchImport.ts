@@ -36,6 +36,9 @@ export function sourcesOf(...entries: string[]): string[] {
   return [...files].filter((path) => sourceName.test(path));
 }
 
+export const mayWrapExternalStore = (entry: string): boolean =>
+  sourcesOf(entry).some(wrapsExternalStore);
+
 export function readSourceFacts(entries: readonly string[]): SourceFacts {
   const files = sourcesOf(...entries);
   const namesScratch = files.some(namesScratchDatabase);

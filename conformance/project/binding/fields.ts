@@ -74,7 +74,7 @@ const nestedFields = {
     'stale',
     'unordered',
   ]),
-  deterministic: exhaustiveFieldList<RuntimeOptions>()(['now', 'autoAdvance']),
+  deterministic: exhaustiveFieldList<RuntimeOptions>()(['now', 'autoAdvance', 'servers']),
 };
 
 /** Throws if a binding has a field without effect, since a misspelt one would silently turn a check off. */

@@ -5,6 +5,7 @@
 import { importScopeOf } from '../../base/userCode/guardedImport.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { onlyExport } from '../../base/userCode/onlyExport.ts';
+import { loadWithSendGuard } from '../../base/runtime/sendGuard.ts';
 import { noteImport } from '../../base/runtime/storeScopes.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Binding } from './binding.ts';
@@ -69,7 +70,7 @@ export async function loadExportedBinding(
   timeoutMs?: number,
 ): Promise<ExportedBinding> {
   const options = { timeoutMs, ...(cacheFolder !== undefined && { cacheFolder }) };
-  const module = await loadModule(path, options);
+  const module = await loadWithSendGuard(path, () => loadModule(path, options));
   const exported = findBinding(module, path);
   noteImport(exported.binding.name, importScopeOf(module));
   return exported;

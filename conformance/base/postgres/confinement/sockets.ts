@@ -4,6 +4,7 @@
  */
 import { Socket } from 'node:net';
 import { captureSite, type CallSite } from '../../runtime/callSites.ts';
+import { addressOf, transportOf } from '../../runtime/socketAddress.ts';
 import { adapterMark, clientAddresses } from '../pgCalls.ts';
 import { ClientMessages, type ClientMessage } from './clientMessages.ts';
 import { Patches } from './patches.ts';
@@ -15,20 +16,6 @@ export const absentHost = '/bisim-has-no-scratch-database';
 
 interface Opening extends Address {
   readonly site: CallSite;
-}
-
-/** The socket on which TLS was started, or else the socket itself. */
-const transportOf = (socket: Socket): Socket =>
-  (Reflect.get(socket, '_parent') as Socket | null) ?? socket;
-
-/** Accepts each form of the arguments of `connect`. Node itself passes them as one array. */
-function addressOf(args: readonly unknown[]): Address {
-  const [first, second] = args.flat();
-  if (typeof first === 'string' && Number.isNaN(Number(first))) return { host: first };
-  if (typeof first !== 'object' || first === null)
-    return { host: typeof second === 'string' ? second : 'localhost', port: Number(first) };
-  const { path, host, port } = first as Address & { path?: string };
-  return path ? { host: path } : { host: host ?? 'localhost', port };
 }
 
 function bytesOf([chunk, encoding]: readonly unknown[]): Uint8Array | undefined {

@@ -21,7 +21,8 @@ import type { EdgeLabel } from '../../../tla/graph/graph.ts';
 import { beginStart } from '../../../base/codeCoverage/starts.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import { realTimers } from '../../../base/runtime/realTimers.ts';
-import type { Runtime } from '../../../base/runtime/runtime.ts';
+import type { Runtime, RuntimeOptions } from '../../../base/runtime/runtime.ts';
+import { sendGuard } from '../../../base/runtime/sendGuard.ts';
 import { closeSharedStores } from '../../../base/runtime/storeHost.ts';
 import { inCloseScope, noteLatestHost } from '../../../base/runtime/storeScopes.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
@@ -106,6 +107,7 @@ export class InstanceFactory<S> {
     const { constants } = this.options;
     const runtime = binding.deterministic ? await this.#createRuntime(seed) : undefined;
     if (binding.close !== undefined) noteLatestHost(binding.name, runtime);
+    sendGuard?.begin(runtime, [this.#runtimeOptions.servers ?? []].flat());
     let startResult: Awaitable<S> | undefined;
     const endStart = beginStart();
     const recordEnd = this.options.startTimes?.begin();
@@ -115,7 +117,9 @@ export class InstanceFactory<S> {
           ? binding.start(constants, initial, noRuntime)
           : runtime.run(() => binding.start(constants, initial, runtime.api));
       const isOpeningStore = (): boolean => runtime?.isOpeningStore === true;
-      return new Instance(this, await limit.enforce('start', startResult, isOpeningStore), runtime);
+      const subject = await limit.enforce('start', startResult, isOpeningStore);
+      sendGuard?.confirmStart();
+      return new Instance(this, subject, runtime);
     } catch (error) {
       runtime?.close();
       const isAbandoned = error instanceof NoAnswer || error instanceof RunEnded;
@@ -149,13 +153,16 @@ export class InstanceFactory<S> {
     return { label, args, action, ...(choices !== undefined && { choices }) };
   }
 
-  async #createRuntime(seed: number): Promise<SubjectRuntime> {
+  get #runtimeOptions(): RuntimeOptions {
     const { deterministic } = this.binding;
+    return typeof deterministic === 'object' ? deterministic : {};
+  }
+
+  async #createRuntime(seed: number): Promise<SubjectRuntime> {
     runtimeModule ??= import('../../../base/runtime/subjectRuntime.ts');
-    const options = typeof deterministic === 'object' ? deterministic : {};
     return new (await runtimeModule).SubjectRuntime(
       new Random(seed, -3),
-      options,
+      this.#runtimeOptions,
       this.options.storeUse,
     );
   }
@@ -270,7 +277,7 @@ export class Instance<S> {
       this.runtime?.close();
     }
     // The code may have swallowed it, and nothing settles the runtime after the last call.
-    if (isDatabaseError(this.runtime?.error)) throw this.runtime.error;
+    if (isGuardError(this.runtime?.error)) throw this.runtime.error;
   }
 
   private invoke<T>(phase: BindingPhase, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
@@ -305,12 +312,13 @@ const toStepResult = (result: unknown): boolean | string => outcomeOf(result) ??
 function toCallError(phase: BindingPhase, error: unknown, choice?: unknown): Error {
   if (error instanceof NoAnswer || error instanceof RunEnded || error instanceof BindingCallError)
     return error;
-  return isDatabaseError(error) ? error : new BindingCallError(phase, error, choice);
+  return isGuardError(error) ? error : new BindingCallError(phase, error, choice);
 }
 
-/** An adapter has found fault with its options or its server, which says nothing about the code. */
-const isDatabaseError = (error: unknown): error is Error =>
-  (error instanceof UsageError || error instanceof EnvironmentError) && error.code === 'database';
+/** An adapter has found fault with its options or its server, or a send was stopped. That is no bug of the code. */
+const isGuardError = (error: unknown): error is Error =>
+  (error instanceof UsageError || error instanceof EnvironmentError) &&
+  ['database', 'connection'].includes(error.code);
 
 /** Closes the binding, and returns what went wrong, if anything. */
 async function tryClose(binding: CodeBinding): Promise<string | undefined> {
@@ -334,7 +342,7 @@ async function tryOwnClose(binding: AnyRunningBinding): Promise<string | undefin
     );
     return undefined;
   } catch (error) {
-    if (isDatabaseError(error)) return `${error.message}. Remove that call from close.`;
+    if (isGuardError(error)) return `${error.message}. Remove that call from close.`;
     const problem = error instanceof NoAnswer ? 'timed out' : `threw: ${errorOf(error).message}`;
     return `close of binding ${binding.name} ${problem}`;
   } finally {
@@ -349,6 +357,7 @@ export function closeError(problem: string): UsageError {
 
 export async function closeBinding(binding: CodeBinding): Promise<void> {
   const problem = await tryClose(binding);
+  sendGuard?.throwIfStopped();
   if (problem !== undefined) throw closeError(problem);
 }
 
@@ -362,9 +371,12 @@ export async function runThenTryClose<T>(
     result = await work();
   } catch (error) {
     await tryClose(binding);
+    sendGuard?.throwIfStopped();
     throw error;
   }
-  return { result, closeProblem: await tryClose(binding) };
+  const closeProblem = await tryClose(binding);
+  sendGuard?.throwIfStopped();
+  return { result, closeProblem };
 }
 
 /** Runs `work`, then closes the binding. If both fail, the error of `work` is thrown. */

@@ -1,0 +1,162 @@
+/** Tests what a deterministic binding may send, and what becomes of its logging. All servers are the test's own. */
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
+import { createServer, type AddressInfo, type Server } from 'node:net';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { SourceTree } from '../../base/userCode/sourceTree.ts';
+
+const cli = fileURLToPath(new URL('../../../../dist/conformance/cli.js', import.meta.url));
+
+let received: string[] = [];
+const note = (data: unknown) => void received.push(String(data));
+beforeEach(() => void (received = []));
+
+async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  afterAll(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+const echoServer = () =>
+  createServer((socket) =>
+    socket.on('error', () => {}).on('data', (data) => (note(data), socket.write('ok'))),
+  );
+const datagrams = createSocket('udp4').on('message', note);
+await once(datagrams.bind(0, '127.0.0.1'), 'listening');
+afterAll(() => void datagrams.close());
+const ports = {
+  broker: await listen(echoServer()),
+  store: await listen(echoServer()),
+  web: await listen(createHttpServer((request, response) => (note(request.url), response.end()))),
+  rpc: await listen(createHttp2Server((request, response) => (note(request.url), response.end()))),
+  udp: datagrams.address().port,
+};
+
+interface Parts {
+  /** Statements for the top level, `start` and the action. */
+  top?: string;
+  start?: string;
+  sell: string;
+  fields?: string;
+}
+
+async function replay({ top = '', start = '', sell, fields = '' }: Parts, ...flags: string[]) {
+  const tree = new SourceTree({
+    'shop.mjs': `import dgram from 'node:dgram'; import { once } from 'node:events';
+      import http from 'node:http'; import http2 from 'node:http2'; import net from 'node:net';
+      const ports = ${JSON.stringify(ports)};
+      const connect = (port) => net.connect(port, '127.0.0.1').on('error', () => {}).unref();
+      const ask = (port, text) => { const socket = connect(port).ref(); socket.write(text); return once(socket, 'data').then(() => void socket.destroy()); }; ${top}
+      export const races = { name: 'shop', overlap: { faults: 0 }, ${fields}
+        async start(_c, _i, runtime) { const row = { n: 0 }; const shop = { row, db: runtime.interleave({ add: async () => void (row.n += 1), get: async () => row.n, set: async (n) => void (row.n = n) }) }; ${start}; return shop; },
+        actions: { async Sell(shop) { ${sell} } },
+        observe: ({ row }) => ({ ...row }) };`,
+  });
+  const options = { cwd: tree.path('.'), reject: false, all: true } as const;
+  return execa('node', [cli, 'replay', 'shop.mjs', '--steps', '60', ...flags], options);
+}
+
+const sale = 'await shop.db.add();';
+const openBroker = 'const broker = connect(ports.broker); await once(broker, "connect");';
+const wrapStore =
+  'shop.store = runtime.interleave({ put: () => ask(ports.store, "put") }, { external: true });';
+
+describe('a send to a server that is not declared', () => {
+  it.each<[string, Parts, number]>([
+    [
+      'fetch, whose error is swallowed',
+      { sell: `${sale} fetch('http://127.0.0.1:' + ports.web + '/sold').catch(() => {});` },
+      8,
+    ],
+    ['a connection that the import opened', { top: openBroker, sell: 'broker.write("sold");' }, 8],
+    [
+      'a session of HTTP/2 that the import opened',
+      {
+        top: 'const session = http2.connect("http://127.0.0.1:" + ports.rpc); await once(session, "connect"); session.unref();',
+        sell: 'try { session.request({ ":path": "/sold" }).end(); } catch {}',
+      },
+      8,
+    ],
+    ['UDP', { sell: 'dgram.createSocket("udp4").send("sold", ports.udp, "127.0.0.1");' }, 8],
+    [
+      "a module's timer",
+      {
+        top: `${openBroker} const queue = []; setInterval(() => queue.length && broker.write(queue.pop()), 1).unref();`,
+        sell: `${sale} queue.push('sold');`,
+      },
+      5,
+    ],
+    [
+      'close',
+      { top: openBroker, sell: sale, fields: 'close: () => void broker.write("sold"),' },
+      6,
+    ],
+    ['start', { start: 'await ask(ports.broker, "sold")', sell: sale }, 4],
+    [
+      'an action beside an external store, on a connection of start',
+      {
+        start: `${wrapStore} shop.broker = connect(ports.broker)`,
+        sell: 'await shop.store.put(); shop.broker.write("sold");',
+      },
+      8,
+    ],
+  ])('is stopped, and named with its line: %s', async (_, parts, line) => {
+    const { exitCode, all } = await replay(parts);
+    expect(all).toMatch(new RegExp(`the code sends to localhost:\\d+ at shop.mjs:${line},`));
+    expect(exitCode).toBe(2);
+    expect(received.join()).not.toContain('sold');
+  });
+});
+
+describe('a deterministic binding may send', () => {
+  it.each<[string, Parts]>([
+    [
+      'to a server in `servers`',
+      {
+        fields: 'deterministic: { autoAdvance: false, servers: ["localhost:" + ports.broker] },',
+        sell: `${sale} await ask(ports.broker, 'sold');`,
+      },
+    ],
+    [
+      'to an external store, which start resets before it wraps it',
+      { start: `await ask(ports.store, 'reset'); ${wrapStore}`, sell: 'await shop.store.put();' },
+    ],
+  ])('%s', async (_, parts) => {
+    const { all } = await replay(parts);
+    expect(all).not.toContain('the code sends');
+    expect(received.length).toBeGreaterThan(10);
+  });
+
+  it('to a server that it has started', async () => {
+    const { exitCode } = await replay({
+      top: 'const own = http.createServer((_, response) => response.end()).listen(0, "127.0.0.1").unref(); await once(own, "listening");',
+      sell: `${sale} connect(own.address().port).end('GET / HTTP/1.0\\r\\n\\r\\n');`,
+    });
+    expect(exitCode).toBe(0);
+  });
+});
+
+describe("the code's logging", () => {
+  const log = 'console.log("selling");';
+  const countIn = (text: string) => text.match(/selling/g)?.length ?? 0;
+
+  it('is only counted in a pass, and is shown with --verbose', async () => {
+    const { all } = await replay({ sell: `${log} ${sale}` });
+    expect(all).toMatch(/the code printed [\d,]+ lines/);
+    expect(countIn(all)).toBe(0);
+    const verbose = await replay({ sell: `${log} ${sale}` }, '--verbose');
+    expect(countIn(verbose.all)).toBeGreaterThan(40);
+  });
+
+  it('shows its last lines for a failure', async () => {
+    const { exitCode, stderr } = await replay({
+      sell: `${log} await shop.db.set((await shop.db.get()) + 1);`,
+    });
+    expect(exitCode).toBe(1);
+    expect(countIn(stderr)).toBe(40);
+  });
+});
