@@ -5,7 +5,7 @@
 import { importScopeOf } from '../../base/userCode/guardedImport.ts';
 import { loadModule } from '../../base/userCode/loadModule.ts';
 import { onlyExport } from '../../base/userCode/onlyExport.ts';
-import { loadWithSendGuard } from '../../base/runtime/sendGuard.ts';
+import { loadWithSendGuard } from '../../base/userCode/sendGuard.ts';
 import { noteImport } from '../../base/runtime/storeScopes.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { Binding } from './binding.ts';

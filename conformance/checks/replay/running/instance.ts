@@ -22,7 +22,7 @@ import { beginStart } from '../../../base/codeCoverage/starts.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import { realTimers } from '../../../base/runtime/realTimers.ts';
 import type { Runtime, RuntimeOptions } from '../../../base/runtime/runtime.ts';
-import { sendGuard } from '../../../base/runtime/sendGuard.ts';
+import { sendGuard } from '../../../base/userCode/sendGuard.ts';
 import { closeSharedStores } from '../../../base/runtime/storeHost.ts';
 import { inCloseScope, noteLatestHost } from '../../../base/runtime/storeScopes.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';

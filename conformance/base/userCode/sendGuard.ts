@@ -17,12 +17,12 @@ import { UsageError } from '../errors/usageError.ts';
 import { connectionGuard } from '../postgres/ownConnections.ts';
 import { adapterMark } from '../postgres/pgCalls.ts';
 import { callerLine } from '../postgres/refusal.ts';
-import { mayWrapExternalStore } from '../userCode/scratchImport.ts';
-import { traceOrigins } from './callSites.ts';
-import { isExternalWork, trackExternalWork } from './externalWork.ts';
-import type { SocketAddress } from './socketAddress.ts';
-import { commandScope, currentHost } from './storeHost.ts';
-import { watchSends, type Send, type SendWatcher } from './watchSends.ts';
+import { mayWrapExternalStore } from './scratchImport.ts';
+import { traceOrigins } from '../runtime/callSites.ts';
+import { isExternalWork, trackExternalWork } from '../runtime/externalWork.ts';
+import type { SocketAddress } from '../runtime/socketAddress.ts';
+import { commandScope, currentHost } from '../runtime/storeHost.ts';
+import { watchSends, type Send, type SendWatcher } from '../runtime/watchSends.ts';
 
 /** What the guard needs of an instance's runtime. */
 interface Sender {
