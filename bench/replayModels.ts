@@ -58,7 +58,6 @@ const context: RunContext = {
   cache: cacheFolder('results'),
   transpiled,
   temporary: tmpdir(),
-  environmentHash: '',
   record: false,
   ...(tlc && { tlc }),
 };

@@ -189,21 +189,16 @@ describe.skipIf(!hasJava)('goals', () => {
     },
   );
 
-  it(
-    'a cached replay is reused only for the same goals and definitions',
-    { tags: 'full' },
-    async () => {
-      const args = 'pure.ts --trace long.itf.json';
-      await replay(args, ['AtTop']);
-      expect(await replay(args, ['AtTop'])).toMatchObject({ missed: [], report: { cached: true } });
-      expect(await replay(args, ['Jumps'])).toMatchObject({ missed: ['Jumps'] });
-      const path = join(project.root, 'Lift.tla');
-      try {
-        writeFileSync(path, spec.replace('AtTop == floor = 3', 'AtTop == floor = 4'));
-        expect(await replay(args, ['AtTop'])).toMatchObject({ missed: ['AtTop'] });
-      } finally {
-        writeFileSync(path, spec);
-      }
-    },
-  );
+  it('a replay follows a change of its goals and their definitions', { tags: 'full' }, async () => {
+    const args = 'pure.ts --trace long.itf.json';
+    expect(await replay(args, ['AtTop'])).toMatchObject({ missed: [] });
+    expect(await replay(args, ['Jumps'])).toMatchObject({ missed: ['Jumps'] });
+    const path = join(project.root, 'Lift.tla');
+    try {
+      writeFileSync(path, spec.replace('AtTop == floor = 3', 'AtTop == floor = 4'));
+      expect(await replay(args, ['AtTop'])).toMatchObject({ missed: ['AtTop'] });
+    } finally {
+      writeFileSync(path, spec);
+    }
+  });
 });

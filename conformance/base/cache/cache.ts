@@ -9,18 +9,21 @@
  */
 import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
-import { open, readdir, rm, stat, utimes, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { open, rm, utimes, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 import envPaths from 'env-paths';
 import { makeFolder } from '../io/makeFolder.ts';
 import { writeAtomically } from '../io/writeAtomically.ts';
+import { pruneCache } from './pruneCache.ts';
 
 const magic = Buffer.from('bisimc1\n');
 const digestBytes = 32;
-const cacheBytesMax = 2 * 2 ** 30;
 /** Entries are never modified in place. A user who can write the folder replaces them instead. */
 export const entryMode = 0o644;
 const groupOrOthersWrite = 0o022;
+
+/** Only a write makes the cache grow, so the first one of each thread prunes it. */
+const prunedFolders = new Set<string>();
 
 interface CacheOptions {
   /** Default: BISIM_CACHE, or else the platform's cache folder. */
@@ -92,6 +95,7 @@ export class Cache {
       await writeAtomically(path, (file) =>
         writeFile(file, entry, { flag: 'wx', mode: entryMode }),
       );
+      pruneOnce(resolve(cacheFolder(process.env)), resolve(this.folder));
     } catch (error) {
       this.warn(`the cache cannot store ${path}: ${String(error)}`);
     }
@@ -119,44 +123,17 @@ export class Cache {
     await rm(this.path(key), { force: true }).catch(() => undefined);
   }
 
-  /**
-   * Evicts the least recently used entries until at most `bytesMax` remain. Returns the bytes
-   * freed.
-   */
-  async prune(bytesMax = cacheBytesMax): Promise<number> {
-    const entries = await this.entries();
-    entries.sort((a, b) => b.lastUsedMs - a.lastUsedMs);
-    let retainedBytes = 0;
-    let freedBytes = 0;
-    for (const entry of entries) {
-      retainedBytes += entry.bytes;
-      if (retainedBytes <= bytesMax) continue;
-      await rm(entry.path, { force: true }).catch(() => undefined);
-      retainedBytes -= entry.bytes;
-      freedBytes += entry.bytes;
-    }
-    return freedBytes;
-  }
-
-  private async entries(): Promise<{ path: string; bytes: number; lastUsedMs: number }[]> {
-    const found: { path: string; bytes: number; lastUsedMs: number }[] = [];
-    for (const prefix of await readdir(this.folder).catch(() => [])) {
-      if (!/^[0-9a-f]{2}$/.test(prefix)) continue;
-      for (const name of await readdir(join(this.folder, prefix)).catch(() => [])) {
-        const path = join(this.folder, prefix, name);
-        const stats = await stat(path).catch(() => undefined);
-        if (stats === undefined) continue;
-        found.push({ path, bytes: stats.size, lastUsedMs: stats.mtimeMs });
-      }
-    }
-    return found;
-  }
-
   private path(key: string): string {
     if (!/^[0-9a-f]{64}$/.test(key))
       throw new TypeError(`${key} is not a cache key: use cacheKey()`);
     return join(this.folder, key.slice(0, 2), key.slice(2));
   }
+}
+
+function pruneOnce(root: string, writtenFolder: string): void {
+  if (prunedFolders.has(root) || !writtenFolder.startsWith(root)) return;
+  prunedFolders.add(root);
+  pruneCache(root);
 }
 
 /**

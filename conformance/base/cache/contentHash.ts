@@ -5,7 +5,7 @@
  * each file with its path relative to a root.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 
 export function hashParts(parts: readonly (string | Uint8Array)[]): string {
@@ -28,6 +28,19 @@ export function hashFiles(
     parts.push(relative(root, path).split(sep).join('/'), read(path));
   }
   return hashParts(parts);
+}
+
+/**
+ * Changes whenever one of the files is written or replaced, even if its content and its time of
+ * modification are restored. Take it before the files are read.
+ */
+export function stampFiles(paths: readonly string[]): string {
+  return hashParts(
+    paths.map((path) => {
+      const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
+      return `${path} ${stats?.ino} ${stats?.size} ${stats?.mtimeNs} ${stats?.ctimeNs}`;
+    }),
+  );
 }
 
 /** Recursively lists the files under a folder that pass the filter, sorted by path. */

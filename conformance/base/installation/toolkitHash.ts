@@ -37,6 +37,11 @@ export const specReaders: readonly string[] = [
   'tla/value',
 ];
 
+/** Hashes the code that turns TLC's output into results and graphs, and that checks its verdicts. */
+export function graphReaderHash(): string {
+  return hashToolkitSources(...specReaders, 'project/config', 'checks/modelCheck');
+}
+
 /** The directories that every model check hashes. */
 export const checkDirectories: readonly string[] = [
   ...specReaders,

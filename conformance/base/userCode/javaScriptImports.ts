@@ -14,11 +14,11 @@ import { cached } from '../collections/cached.ts';
 import { isFile } from '../io/isFile.ts';
 import { isProjectFile } from './codeClosure.ts';
 import { parsesAsCommonJs } from './compiler/commonJs.ts';
-import type { SourceInputs } from './compiler/sourceInputs.ts';
-import { sourceInputsOf } from './hiddenInputs.ts';
+import type { SourceImports } from './compiler/findImports.ts';
 import { findPackage, isLinked, packageNameOf } from './installedPackages.ts';
 import { isTypeScript, type ProjectBuild } from './projectBuild.ts';
 import { packageEntry } from './resolveImport.ts';
+import { sourceImportsOf } from './sourceImports.ts';
 
 interface Imports {
   /** The real paths of the project's files that it names. */
@@ -63,7 +63,7 @@ export class JavaScriptImports {
 
   #readImports(path: string): Imports {
     const text = readFileSync(path, 'utf8');
-    const inputs = sourceInputsOf(path, text);
+    const inputs = sourceImportsOf(path, text);
     const conditions = inputs.usesRequire ? ['import', 'require'] : ['import'];
     const files = inputs.specifiers
       .map((specifier) => this.#build.withoutAlias(path, specifier))
@@ -97,8 +97,8 @@ function fileOf(importer: string, name: string, condition: string): string | und
  * Whether a name that the file computes may be that of TypeScript. Builds stay with Node, and so does
  * CommonJS that names no such extension, because it may be a bundle or rely on `require.cache`.
  */
-function mayComputeTypeScript(path: string, text: string, inputs: SourceInputs): boolean {
-  const isComputed = inputs.hidden.some(({ kind }) => kind === 'computedImport');
+function mayComputeTypeScript(path: string, text: string, inputs: SourceImports): boolean {
+  const isComputed = inputs.computesName;
   if (!isComputed && !inputs.specifiers.some(isModuleApi)) return false;
   if (text.includes('//# sourceMappingURL=')) return false;
   if (/\.[cm]?tsx?['"`]/.test(text)) return true;

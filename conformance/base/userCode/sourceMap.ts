@@ -33,7 +33,7 @@ export function buildInputs(path: string): string[] {
     const inputs = map ? [map.mapPath, ...map.files] : [];
     return inputs.filter((file) => existsSync(file) && statSync(file).isFile());
   } catch {
-    // Coverage reports the problem, and such a result is not cached.
+    // Coverage reports the problem.
     return [];
   }
 }

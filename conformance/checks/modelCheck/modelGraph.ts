@@ -28,7 +28,7 @@ import {
 } from '../../results/model/searchProblem.ts';
 import type { Problem } from '../../results/problem.ts';
 import { Cache } from '../../base/cache/cache.ts';
-import { hashParts, isHashUnchanged } from '../../base/cache/contentHash.ts';
+import { hashParts, isHashUnchanged, stampFiles } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
@@ -345,7 +345,6 @@ export async function modelBehaviours(
   readonly traces: readonly Trace[];
   readonly facts: ModelCheckResult;
   readonly findings: Findings;
-  readonly key: string;
   readonly cached: boolean;
 }> {
   const outputOptions = { mode: { simulate }, output: 'traces', forReplay: true } as const;
@@ -361,7 +360,6 @@ export async function modelBehaviours(
       traces: result.traces,
       facts: checkResult,
       findings: result.findings,
-      key: result.key,
       cached: result.cached,
     };
   throw modelFailureError(files, checkResult, [
@@ -531,6 +529,7 @@ async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
 export const isRepeatable = ({ closure, cfg }: Model): boolean =>
   findUnrepeatableName(closure.files, readCfgText(cfg)) === undefined;
 
-/** Whether the modules and the cfg are unchanged since the project was loaded. */
+/** Whether no module or cfg has been written since the project was loaded. */
 export const isModelUnchanged = (context: RunContext, model: Model): boolean =>
+  model.stamp === stampFiles([...model.closure.files, model.cfg]) &&
   isHashUnchanged(model.positionedHash, () => modelHash(context, model, positionedText));

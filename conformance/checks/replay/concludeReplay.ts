@@ -29,7 +29,7 @@ import { waivableTrace } from './waivers/saveEvidence.ts';
 import { modelArguments } from '../../project/config/flagModel/modelFlags.ts';
 import { writtenModel } from '../../project/config/flagModel/store.ts';
 
-interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'notCached' | 'seconds'> {
+interface ReportOptions extends Pick<ReplayReport, 'source' | 'seconds'> {
   /** The binding and the model's files. */
   readonly bound: BoundModel | BoundCode;
   readonly settings: ReplaySettings;
@@ -78,8 +78,6 @@ export function concludeReplay(
     seed: settings.seed,
     shard: shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null,
     source: options.source,
-    cached: options.cached,
-    ...(options.notCached !== undefined && { notCached: options.notCached }),
     states: graph?.nodeCount ?? 0,
     edges: graph?.edgeCount ?? 0,
     replayed: coverage?.replayed ?? 0,

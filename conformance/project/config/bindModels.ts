@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, isAbsolute, relative, resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { hashClosure } from '../../base/userCode/codeClosure.ts';
+import { codeVersion } from '../../base/userCode/codeVersion.ts';
 import type { LoadedConfig } from '../../config.ts';
 import { includesModule, specClosure } from '../../tla/modules/specClosure.ts';
 import { withoutComments } from '../../tla/modules/specText.ts';
@@ -117,13 +117,12 @@ async function readBinding(
       'Correct spec.',
     );
   }
-  const hash = hashClosure(root, closure);
   return {
     path,
     spec: absoluteSpec,
     ...(binding.model !== undefined && { cfg: resolve(root, binding.model) }),
     closure,
-    hash,
+    version: codeVersion(root, closure),
     names: actionNamesOf(binding),
     isRunning: isRunning(binding),
   };

@@ -1,7 +1,4 @@
-/**
- * Loads a binding from its path, together with its model's files and its closure. The hash of those
- * sources is part of the cache key for its results.
- */
+/** Loads a binding from its path, together with its model's files and its closure. */
 import { statSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,14 +16,8 @@ import type { RunningBinding } from '../binding/runningBinding.ts';
 import { hasSpec, needsSpec, type SpecFreeBinding } from '../binding/specFreeBinding.ts';
 import { waivedFiles } from '../binding/waivers.ts';
 import { isRecordedSpec, type RecordedSpec } from '../binding/recordedSpec.ts';
-import {
-  codeClosure,
-  hashClosure,
-  markLoaded,
-  type CodeClosure,
-} from '../../base/userCode/codeClosure.ts';
-import { isHashUnchanged } from '../../base/cache/contentHash.ts';
-import { filesLoadedFor, linesReadAtLoadOf } from '../../base/userCode/loadModule.ts';
+import { codeClosure, markLoaded, type CodeClosure } from '../../base/userCode/codeClosure.ts';
+import { filesLoadedFor } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles.ts';
@@ -38,7 +29,7 @@ type CodeBinding = AnyBinding | AnyRunningBinding;
 
 /**
  * A binding, or the path or URL of the file that exports it. The code of a file runs in a process
- * of its own, as it does for the commands. A value runs in the caller's thread, and is never cached.
+ * of its own, as it does for the commands. A value runs in the caller's thread.
  */
 export type BindingSource<S = unknown> =
   | string
@@ -56,8 +47,6 @@ export interface BoundModel<B = CodeBinding> {
   readonly isInMemory?: true;
   readonly files: SpecFiles;
   readonly closure: CodeClosure;
-  /** The hash of all files and packages in `closure`. */
-  readonly hash: string;
 }
 
 /** A loaded binding that has no spec, and so no files of a model. */
@@ -136,14 +125,12 @@ export async function openAnyBinding(
   const path = resolve(request.from, 'BINDING');
   if (!hasSpec(source)) return { binding: source, path, isInMemory: true, files: undefined };
   const files = await modelFiles(source, request, projectRoot(request.from));
-  const opaque = 'the binding was given as a value';
   return {
     binding: source,
     path,
     isInMemory: true,
     files: { ...files, bound: actionNamesOf(source) },
-    closure: { entry: path, files: [], packages: [], opaque },
-    hash: '',
+    closure: { entry: path, files: [], packages: [] },
   };
 }
 
@@ -175,8 +162,7 @@ export async function boundModel<B extends CodeBinding | RecordedSpec>(
   const files = isRecordedSpec(binding)
     ? resolvedFiles
     : { ...resolvedFiles, bound: actionNamesOf(binding) };
-  const closure = closureOf(binding, path);
-  return { binding, path, files, closure, hash: hashClosure(root, closure) };
+  return { binding, path, files, closure: closureOf(binding, path) };
 }
 
 /** Resolves the spec, cfg and libraries that a binding names, relative to its project root. */
@@ -206,31 +192,10 @@ export const actionNamesOf = ({
   ignored = [],
 }: AnyBinding | AnyRunningBinding): string[] => [...Object.keys(actions), ...ignored].sort();
 
-/**
- * Whether the binding's sources still match their hash. A result must not be cached under that hash
- * if they were edited during the run.
- */
-export function isUnchanged(
-  root: string,
-  { closure, hash }: Pick<BoundModel, 'closure' | 'hash'>,
-): boolean {
-  return isHashUnchanged(hash, () => hashClosure(root, closure));
-}
-
-/**
- * Returns the source files that a binding imports, transitively. If its results may depend on more
- * than those files, the closure's `opaque` field gives the reason, and the results are not cached.
- */
+/** Returns the source files that a binding imports, transitively. */
 export function closureOf(binding: CodeBinding | RecordedSpec, path: string): CodeClosure {
   const root = projectRoot(dirname(path));
-  const running = isRunning(binding) ? binding : undefined;
-  const closure = codeClosure(path, filesLoadedFor(binding), {
-    root,
-    isRunning: running !== undefined,
-    // A binding without a spec is always deterministic.
-    isDeterministic: running !== undefined && (Boolean(running.deterministic) || !hasSpec(running)),
-    linesReadAtLoad: linesReadAtLoadOf(binding),
-  });
+  const closure = codeClosure(path, filesLoadedFor(binding));
   // Like a tsconfig, a waived failure does not run, but decides the result.
   const { found, missing } = waivedFiles(binding, root);
   const { buildFiles = [], missingFiles = [] } = closure;

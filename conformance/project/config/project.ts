@@ -6,7 +6,8 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, join, parse, relative, resolve } from 'node:path';
 import type { Config, LoadedConfig } from '../../config.ts';
 import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
-import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
+import type { CodeVersion } from '../../base/userCode/codeVersion.ts';
+import { hashFiles, hashParts, stampFiles } from '../../base/cache/contentHash.ts';
 import type { SpecClosure } from '../../tla/modules/specClosure.ts';
 import { requireSpec, specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -25,15 +26,18 @@ import { rejectCommunityNeeds } from '../../tla/tlc/communityNeeds.ts';
 import { isReplayed, listedModel, type ListedModel } from './listedModels.ts';
 import { portablePath } from '../../base/io/portablePath.ts';
 
-export interface BindingFile {
+/** The file of a binding and all that it imports, as they were before any check ran them. */
+export interface VersionedCode {
   readonly path: string;
+  readonly closure: CodeClosure;
+  readonly version: CodeVersion;
+}
+
+export interface BindingFile extends VersionedCode {
   /** The absolute path of the spec that it binds. */
   readonly spec: string;
   /** The absolute path of the cfg that it names as its `model`. */
   readonly cfg?: string;
-  readonly closure: CodeClosure;
-  /** The hash of all files and packages in `closure`. */
-  readonly hash: string;
   /** The action names that the binding uses. */
   readonly names: readonly string[];
   /** Whether it drives a running system, in which case only one task may use it at a time. */
@@ -48,6 +52,8 @@ export interface Model extends ListedModel {
   readonly hash: string;
   /** Like `hash`, but it also changes if a comment moves a formula. */
   readonly positionedHash: string;
+  /** The stamp of its modules and cfg, from before they were hashed. */
+  readonly stamp: string;
   readonly binding?: BindingFile;
   /** Set if it is replayed, but the bindings of its spec directory have not been loaded. */
   readonly isBindingUnloaded?: true;
@@ -267,6 +273,7 @@ function readModel(
   let closure: SpecClosure | undefined;
   let hash: string | undefined;
   let positionedHash: string | undefined;
+  let stamp: string | undefined;
   // Reading the modules of every model takes seconds in a large project, so it waits for their use.
   return {
     name,
@@ -277,6 +284,9 @@ function readModel(
     ...(isReplayed(row) && { isBindingUnloaded: true }),
     get closure() {
       return (closure ??= specClosure(module, libraries));
+    },
+    get stamp() {
+      return (stamp ??= stampFiles([...this.closure.files, cfg]));
     },
     get hash() {
       return (hash ??= modelHash(context, { module, cfg }));

@@ -22,11 +22,6 @@ export interface RunContext {
   readonly temporary: string;
   /** Absent if Java is unavailable, in which case only recorded graphs can be used. */
   readonly tlc?: { readonly jar: string; readonly sha256: string; readonly version: string };
-  /**
-   * A hash of the toolkit, the lockfile and Node. It is part of the cache key of every result that
-   * runs code.
-   */
-  readonly environmentHash: string;
   /** Whether to write small graphs to specs/**\/recorded. */
   readonly record: boolean;
   /** Which model checkers run. Default: both. */

@@ -34,7 +34,6 @@ export function replayText(
     ...(guided === undefined ? [] : guidedLines(guided, verbose)),
     ...(schedules === undefined ? [] : [scheduleCoverageLine(schedules, verbose)]),
     ...leftToModelsLines(report.gaps),
-    ...(verdict === 'ok' && report.notCached ? [`Not cached, because ${report.notCached}.`] : []),
     // The reason for any other verdict is a gap.
     ...(verdict === 'violation' && reason !== null ? [reason] : []),
     ...(verbose && verdict !== 'ok' ? [`checked: ${workText(report)}`] : []),
@@ -157,7 +156,7 @@ function extentText(claims: NonNullable<ReplayReport['claims']>): string {
 
 /** What ran, and how much of the model it covers. */
 function workText(report: ReplayReport): string {
-  const { verdict, mode, edges, replayed, steps, cached, claims = [] } = report;
+  const { verdict, mode, edges, replayed, steps, claims = [] } = report;
   const untaken = verdict === 'ok' && mode === 'simulation' ? neverTaken(report) : [];
   // The total includes steps that the limit on schedules does not count, and would seem to exceed it.
   const total = report.schedules ? '' : ` (${counted(steps, 'step')})`;
@@ -177,7 +176,7 @@ function workText(report: ReplayReport): string {
       : '',
     // The graph was loaded from the file that an earlier run saved, not computed by TLC.
     report.source === 'recording' ? 'on the recorded state graph' : '',
-    cached ? 'cached' : `${formatSeconds(report.seconds)} s`,
+    `${formatSeconds(report.seconds)} s`,
   ];
   return remarks.filter((part) => part !== '').join(', ');
 }

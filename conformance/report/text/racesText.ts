@@ -3,8 +3,7 @@ import { counted } from '../../base/text/quantities.ts';
 import type { RacesCheck } from '../../results/verify/verifyRun.ts';
 
 /** Empty for a search that failed, which reports no coverage. */
-export function racesWork({ schedules, cached }: RacesCheck): string {
+export function racesWork({ schedules }: RacesCheck): string {
   if (schedules === undefined) return '';
-  const tried = counted(schedules.systematic + schedules.sampled, 'schedule');
-  return cached ? `${tried}, cached` : tried;
+  return counted(schedules.systematic + schedules.sampled, 'schedule');
 }

@@ -19,6 +19,7 @@ import {
   checksByDirectory,
   checksByName,
   hasKnownBugs,
+  hasUnchangedChecks,
   checksOf,
   isSampled,
   plainVerdict,
@@ -79,7 +80,6 @@ export function verifyText(
     !isSummary && formatColumns(checkRows(report, verbose), { indent: '' }).join('\n'),
     ...(verbose ? combinations.map(combinationsDetails) : []),
     formatColumns(rows, { indent: '' }).join('\n'),
-    !failure && report.notCached?.map((reason) => `Not cached, because ${reason}.`).join('\n'),
     warningList(report, verbose),
   ];
   return {
@@ -381,6 +381,10 @@ function scopeSummary(report: VerifyRun): string {
     [systems, 'whole-system test'],
   ]);
   if (counts.length === 0 && report.combinations?.length) counts.push('generated models');
+  const isChangedOnly = hasUnchangedChecks(report);
+  if (isChangedOnly && counts.length === 0)
+    return `${caveatFor(report)}no check was run, because none has changed since its last pass`;
+  const selection = isChangedOnly ? 'changed checks only' : 'selected checks only';
   const isSelection = unselectedChecks(report).length > 0;
   const isPartial = (tier === 'first' || tier === 'rest') && !isSelection;
   // A replay that was stopped reports no counts, although it may have run code.
@@ -392,7 +396,7 @@ function scopeSummary(report: VerifyRun): string {
     models.some(({ source }) => source === 'recording') &&
       'on saved state graphs, without checking the specs',
     report.cached && 'all from the cache',
-    report.shard ? `shard ${report.shard} only` : isSelection && 'selected checks only',
+    report.shard ? `shard ${report.shard} only` : isSelection && selection,
     isPartial && rest && `${rest.command} checks more`,
   ].filter(Boolean);
   if (parts.length === 1 && report.edges > 0)

@@ -20,6 +20,7 @@ import { proofSummary } from '../../checks/prove/proofSummary.ts';
 import {
   cacheNoteOf,
   allChecks,
+  checksOf,
   checksByName,
   checksByDirectory,
   hasKnownBugs,
@@ -86,8 +87,9 @@ function leadOf(report: VerifyRun, protocols: readonly ProtocolView[]): string {
   const where = failed.length <= namesMax ? failed.join('; ') : `${failed.length} protocols`;
   const isWaived = hasKnownBugs(report, allChecks(report));
   const passed = isWaived ? 'No check that ran found a new bug' : 'Every check that ran is ok';
+  const hasRun = checksOf(allChecks(report)).length > 0;
   const outcome = {
-    ok: `${passed}${total > 1 ? `, in ${covered}` : ''}.`,
+    ok: hasRun ? `${passed}${total > 1 ? `, in ${covered}` : ''}.` : 'No check was run.',
     violation: `A check failed${where && ` in ${where}`}.`,
     error: 'Some checks could not run, so this is not a pass.',
     unknown: 'Some checks were inconclusive, so this is not a pass.',

@@ -168,9 +168,6 @@ export const replayReportSchema = z.object({
    * Null if the mode uses no graph.
    */
   source: z.enum(['tlc', 'recording']).nullable(),
-  cached: z.boolean(),
-  /** Why a pass of this code cannot be cached. */
-  notCached: z.string().optional(),
   states: count,
   /** The numbers of distinct edges: in the graph, taken by the code, and of ignored actions. */
   edges: count,

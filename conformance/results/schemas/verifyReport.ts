@@ -46,8 +46,9 @@ const modelReport = z.object({
   specKind: specKindSchema.optional(),
   /** Whether the engine confirms the result. Present only if TLC found no error. */
   secondOpinion: secondOpinionSchema.optional(),
+  /** Set if the model's check came from the cache, and it has no code to run. */
   cached: z.boolean(),
-  /** Set if the model's own check came from the cache. The code may still have run again. */
+  /** Set if the model's own check came from the cache. */
   modelCheckCached: z.boolean().optional(),
   distinct: count,
   generated: count,
@@ -107,8 +108,6 @@ const verifiedRaces = z.object({
   /** The file of the binding, relative to the root. */
   binding: z.string(),
   verdict: z.enum(['ok', 'violation', 'unknown']),
-  cached: z.boolean(),
-  /** For a cached result, the time of the original run. */
   seconds: z.number(),
   /** What the search covered, if it found no failure. */
   schedules: scheduleCoverageSchema.optional(),
@@ -287,8 +286,8 @@ export const verifyReportSchema = z.object({
     z.object({
       what: z.string(),
       reason: z.string(),
-      /** The flag that left the check out. Absent if it was selected, but could not run. */
-      cause: z.enum(['tier', 'only', 'shard']).optional(),
+      /** The flag that left the check out, with `unchanged` for `--changed`. Absent if it could not run. */
+      cause: z.enum(['tier', 'only', 'shard', 'unchanged']).optional(),
       /** Whether an earlier run made this check, and recorded its result with the graph. */
       isRecorded: z.boolean().optional(),
     }),
@@ -304,8 +303,6 @@ export const verifyReportSchema = z.object({
   /** Those of the problems that are errors in a spec or a cfg. */
   diagnostics: z.array(diagnosticSchema).optional(),
   cached: z.boolean(),
-  /** The distinct reasons why the passes of some bindings cannot be cached. */
-  notCached: z.array(z.string()).optional(),
   environment: z.object({
     java: z.string().nullable(),
     tlc: z.string().nullable(),

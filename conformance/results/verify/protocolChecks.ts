@@ -212,10 +212,13 @@ export function cacheNoteOf(checks: Checks): string | undefined {
   return cached.includes(false) ? 'partly cached' : 'cached';
 }
 
-/** The checks that `--only` or `--shard` left out. */
+/** The checks that `--only`, `--shard` or `--changed` left out. */
 export function unselectedChecks({ skipped }: VerifyRun): VerifyRun['skipped'] {
-  return skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
+  return skipped.filter(({ cause }) => cause !== undefined && cause !== 'tier');
 }
+
+export const hasUnchangedChecks = ({ skipped }: Pick<VerifyRun, 'skipped'>): boolean =>
+  skipped.some(({ cause }) => cause === 'unchanged');
 
 /** The titles of these spec directories, except those of which another directory was checked. */
 export function uncheckedTitles(report: VerifyRun, directories: readonly string[]): string[] {
@@ -237,6 +240,7 @@ export function scopeOf({ tier, skipped, shard }: VerifyRun): string[] {
     ...(tier === 'first' ? ['first tier only'] : []),
     ...(tier === 'rest' ? ['without the first tier'] : []),
     ...(skipped.some(({ cause }) => cause === 'only') ? ['selected checks only'] : []),
+    ...(hasUnchangedChecks({ skipped }) ? ['changed checks only'] : []),
     ...(shard === undefined ? [] : [`shard ${shard} only`]),
   ];
 }

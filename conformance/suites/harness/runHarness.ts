@@ -5,8 +5,6 @@
  * "followed" a behaviour if the system took all of its steps, and otherwise reports a deviation.
  * Finally, the harness's negative controls show that it can detect a failure.
  *
- * Results are never cached, because a whole system reads files that its imports do not reveal.
- *
  * Invariant: the runs are counted in the order of their seeds, whenever they ended, so the result
  * does not depend on the number of threads.
  */

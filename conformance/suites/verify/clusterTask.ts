@@ -1,7 +1,4 @@
-/**
- * Fuzzes a cluster, or one shard of it, as a task of `verify`. The result is never cached, because
- * Bisim cannot know every file on which the nodes depend.
- */
+/** Fuzzes a cluster, or one shard of it, as a task of `verify`. */
 import { resolve } from 'node:path';
 import { fuzzSource } from '../../checks/fuzz/fuzzCluster.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';

@@ -15,6 +15,7 @@
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
+import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import {
   isModelUnchanged,
@@ -42,8 +43,7 @@ import { quoting } from '../../results/problem.ts';
 /** Keyed by the model's name. */
 type Measurements = ReadonlyMap<string, Measurement>;
 
-const keyOf = ({ hash }: Model, { environmentHash }: RunContext): string =>
-  cacheKey(['guards', hash, environmentHash]);
+const keyOf = ({ hash }: Model): string => cacheKey(['guards', hash, hashToolkitSources()]);
 const guardsOf = ({ deciding, idle }: Measurement): Guard[] => [...deciding, ...idle];
 const decidingIds = (models: Measurements): Set<string> =>
   new Set([...models.values()].flatMap(({ deciding }) => deciding.map(idOf)));
@@ -51,13 +51,9 @@ const decidingIds = (models: Measurements): Set<string> =>
 const actionsOf = ({ binding }: Model): string => JSON.stringify(binding?.names ?? []);
 
 /** The binding's actions are not part of the key, because those of an omitted model may be unknown. */
-async function cachedMeasurement(
-  model: Model,
-  context: RunContext,
-  cache: Cache,
-): Promise<Measurement | undefined> {
+async function cachedMeasurement(model: Model, cache: Cache): Promise<Measurement | undefined> {
   type Entry = { readonly actions: string; readonly measured: Measurement };
-  const entry = (await cache.getJson(keyOf(model, context))) as Entry | undefined;
+  const entry = (await cache.getJson(keyOf(model))) as Entry | undefined;
   const isCurrent = model.isBindingUnloaded === true || entry?.actions === actionsOf(model);
   return isCurrent ? entry?.measured : undefined;
 }
@@ -85,12 +81,12 @@ async function measure(
   if (!isRepeatable(model)) return 'the spec depends on randomness, time or the machine';
   if (exploration.facts!.distinct > recordedStatesMax)
     return `more than ${recordedStatesMax} states`;
-  const cached = await cachedMeasurement(model, context, cache);
+  const cached = await cachedMeasurement(model, cache);
   if (cached !== undefined) return cached;
   try {
     const measured = await (await import('./measureGuards.ts')).measureGuards(request, exploration);
     if (!isModelUnchanged(context, model)) return 'the spec was edited during the run';
-    await cache.putJson(keyOf(model, context), { actions: actionsOf(model), measured });
+    await cache.putJson(keyOf(model), { actions: actionsOf(model), measured });
     return measured;
   } catch (error) {
     // A spec that only TLC can evaluate must still pass.
@@ -120,7 +116,7 @@ export async function judgeGuards(
     }
     if (guards !== undefined) unmeasured.push({ model: name, reason: guards });
     // An omitted model is first read here. If its files have gone meanwhile, it has no measurement.
-    const cached = await cachedMeasurement(model, context, cache).catch(() => undefined);
+    const cached = await cachedMeasurement(model, cache).catch(() => undefined);
     const last = cached ?? recorded.get(name);
     if (last !== undefined) others.set(name, last);
   }
@@ -179,9 +175,15 @@ function record(
   }
 }
 
-export function newGuardGaps({ root }: Project, report: GuardsReport | undefined): Gap[] {
+/** A guard that forbids a step in one of `unchangedModels` was tested by that model's last pass. */
+export function newGuardGaps(
+  { root }: Project,
+  report: GuardsReport | undefined,
+  unchangedModels: readonly string[],
+): Gap[] {
   return (report?.idle ?? [])
     .filter(({ status }) => status === 'new')
+    .filter(({ decidesIn }) => !decidesIn.some((name) => unchangedModels.includes(name)))
     .map((guard) =>
       gap(
         'idle-guard',

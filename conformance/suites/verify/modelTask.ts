@@ -11,13 +11,13 @@
  * - An empty state graph is a failure.
  */
 import { pathOfModule } from '../../tla/modules/specClosure.ts';
-import { whyNotCached } from '../../project/config/cacheability.ts';
 import { basename, dirname, join, relative } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
 import { drawnStatesMax, toGraphView } from '../../results/graphView.ts';
 import { verifyOnlyCommand } from '../../results/verify/labels.ts';
 import { readCfg } from '../../tla/spec/cfg.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
+import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
 import { emptyReport, emptyResult, type ModelTask, type TaskResult } from './task.ts';
 import type { Exploration, ModelCheckResult } from '../../checks/modelCheck/modelGraph.ts';
 import { explore, isRepeatable, isModelUnchanged } from '../../checks/modelCheck/modelGraph.ts';
@@ -41,7 +41,7 @@ import {
   type Gap,
 } from '../../base/verdict/findings.ts';
 import { verdictBeforePolicy } from '../../base/verdict/conclude.ts';
-import { withCodeCache } from './codeCache.ts';
+import { judgeWithCache } from '../mutate/judge/verdict.ts';
 import { guardsOfModel } from './idleGuards.ts';
 import { mergeCodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
@@ -76,11 +76,9 @@ export async function runModel(
   const result = await (task.model.exec === undefined
     ? check(taskContext)
     : checkWithAdapter(taskContext, check));
-  const { binding } = task.model;
   return {
     ...result,
     models: result.models.map((each) => withOrigin(each, taskContext)),
-    notCached: binding && whyNotCached(context.root, binding.closure),
   };
 }
 
@@ -134,19 +132,17 @@ async function checkExhaustively(
     explorationError === undefined
       ? await runOnCode(taskContext, exploration, checkResult)
       : undefined;
-  const changedCounts = countsToRecord(taskContext, exploration, codeRun?.result);
+  const changedCounts = countsToRecord(taskContext, exploration, codeRun);
   const mismatchProblems =
     context.tlc === undefined || (changedCounts && context.record)
       ? []
       : expectationMismatches(task.model, checkResult, exploration, changedCounts !== undefined);
-  // The result counts as cached only if the code was not run again, even if the model check was
-  // cached.
-  const cached = exploration.cached && codeRun?.cached !== false;
+  const cached = exploration.cached && codeRun === undefined;
   const report = {
     ...buildModelReport(task.model, {
       facts: checkResult,
       mismatchProblems,
-      codeResults: codeRun?.result,
+      codeResults: codeRun,
       exploration,
     }),
     ...(changedCounts && { changedCounts }),
@@ -157,21 +153,21 @@ async function checkExhaustively(
       mergeFindings([
         expectationFindings(task.model, exploration, mismatchProblems),
         { claims: [], gaps: missingLiveness(task.model, checkResult) },
-        ...codeFindings(codeRun?.result),
+        ...codeFindings(codeRun),
       ]),
       task.model.name,
     ),
-    ...(codeRun?.result.replayed && { guards: await guardsOfModel(taskContext, exploration) }),
-    code: coverageOf(codeRun?.result),
+    ...(codeRun?.replayed && { guards: await guardsOfModel(taskContext, exploration) }),
+    code: coverageOf(codeRun),
     sharedGaps: exploration.sharedGaps ?? [],
     models: [{ ...report, cached, ...(secondOpinion && { secondOpinion }) }],
-    negativeControls: negativeControlsOf(codeRun?.result),
+    negativeControls: negativeControlsOf(codeRun),
     skipped: exploration.source === 'recording' ? skippedModelChecks(task.model) : [],
     errors: explorationError === undefined ? [] : [explorationError],
     drawings: await collectDrawings(taskContext, {
       exploration,
       facts: checkResult,
-      codeResults: codeRun?.result,
+      codeResults: codeRun,
     }),
     expectsViolation: task.model.row.expect.verdict === 'violation',
     log: checkResult.log,
@@ -344,55 +340,26 @@ async function runOnCode(
   taskContext: ModelTaskContext,
   exploration: Exploration,
   checkResult: ModelCheckResult,
-): Promise<{ result: CodeResults; cached: boolean } | undefined> {
+): Promise<CodeResults | undefined> {
   const { model, adapter } = taskContext;
   if (checkResult.verdict !== 'ok' || (adapter ?? model.binding) === undefined) return undefined;
-  const run = async (): Promise<CodeResults> => {
-    const graph = await exploration.graph();
-    if (graph === undefined) return {};
-    const isReplayed = model.row.replay || adapter !== undefined;
-    const replayed = isReplayed
-      ? await replayModel(taskContext, { graph, facts: checkResult })
-      : undefined;
-    // Skip the tours (the paths whose client histories are checked) if the replay was inconclusive,
-    // because code that blocked once would only use up the time limit again.
-    const hasTours = model.row.tours && adapter === undefined && replayed?.verdict !== 'unknown';
-    const histories =
-      hasTours &&
-      (await replayModel(
-        taskContext,
-        { graph, facts: checkResult },
-        { histories: model.name, ...(isReplayed && { goals: undefined }) },
-      ));
-    return { ...(replayed && { replayed }), ...(histories && { histories }) };
-  };
-  return withResultCache(taskContext, exploration.key, run);
-}
-
-/** Returns a cached result, or computes it. */
-async function withResultCache(
-  { model, context, cache, adapter }: ModelTaskContext,
-  key: string,
-  compute: () => Promise<CodeResults>,
-): Promise<{ result: CodeResults; cached: boolean }> {
-  // The sources of an adapter are unknown.
-  if (adapter !== undefined) return { result: await compute(), cached: false };
-  const {
-    cached,
-    seconds: _,
-    ...result
-  } = await withCodeCache(
-    {
-      context,
-      cache,
-      binding: model.binding,
-      inputs: isRepeatable(model) ? [key, JSON.stringify(model.row)] : undefined,
-      replaysOf: ({ replayed, histories }) => [replayed, histories].flatMap((each) => each ?? []),
-      isDetermined: () => isModelUnchanged(context, model),
-    },
-    compute,
-  );
-  return { result, cached };
+  const graph = await exploration.graph();
+  if (graph === undefined) return {};
+  const isReplayed = model.row.replay || adapter !== undefined;
+  const replayed = isReplayed
+    ? await replayModel(taskContext, { graph, facts: checkResult })
+    : undefined;
+  // Skip the tours (the paths whose client histories are checked) if the replay was inconclusive,
+  // because code that blocked once would only use up the time limit again.
+  const hasTours = model.row.tours && adapter === undefined && replayed?.verdict !== 'unknown';
+  const histories =
+    hasTours &&
+    (await replayModel(
+      taskContext,
+      { graph, facts: checkResult },
+      { histories: model.name, ...(isReplayed && { goals: undefined }) },
+    ));
+  return { ...(replayed && { replayed }), ...(histories && { histories }) };
 }
 
 function negativeControlsOf(result: CodeResults | undefined): NegativeControl[] {
@@ -502,7 +469,7 @@ function buildModelReport(
 async function sample(
   { searchMutants }: ModelTask,
   taskContext: ModelTaskContext,
-): Promise<ModelReplayResult> {
+): Promise<ModelReplayResult & { readonly cached?: boolean }> {
   const { mode } = taskContext.model.row;
   const walked =
     mode === 'search'
@@ -510,8 +477,21 @@ async function sample(
       : await (mode === 'guided' ? walkModel : simulateModel)(taskContext);
   if (walked && (walked.verdict !== 'ok' || searchMutants === undefined)) return walked;
   const { searchModel, followedBy } = await import('./searchTask.ts');
-  const searched = await searchModel(taskContext, searchMutants ?? []);
-  return walked ? followedBy(walked, searched) : searched;
+  const { model, context, cache } = taskContext;
+  const mutants = searchMutants ?? [];
+  const inputs = JSON.stringify([model.row, mutants.map(({ row }) => row), context.seed]);
+  const tools = [context.tlc!.sha256, hashToolkitSources()];
+  // A search with `paths` runs them on the code.
+  const isCacheable = model.row.search!.paths === 0 && isRepeatable(model);
+  const key = isCacheable
+    ? hashParts(['search', model.positionedHash, inputs, ...tools])
+    : undefined;
+  const isReusable = ({ verdict }: ModelReplayResult): boolean =>
+    verdict === 'ok' && isModelUnchanged(context, model);
+  const searched = await judgeWithCache({ cache, key, isReusable }, () =>
+    searchModel(taskContext, mutants),
+  );
+  return walked ? { ...followedBy(walked, searched), cached: false } : searched;
 }
 
 /** Samples a model that is too large to explore, by a search, guided walks or TLC's simulation. */
@@ -529,18 +509,14 @@ async function checkBySampling(
     );
   if (!isByEngine && context.checker === 'engine')
     return skippedModelResult(model, '--checker engine: TLC generates its behaviours');
-  const mutants = JSON.stringify(task.searchMutants?.map(({ row }) => row) ?? null);
-  const key = hashParts([mode, model.positionedHash, context.tlc.sha256, mutants]);
-  const { result, cached } = await withResultCache(taskContext, key, async () => ({
-    replayed: await sample(task, taskContext),
-  }));
+  const replayed = await sample(task, taskContext);
   const { verdict, paths, seconds, histories, guided, search, negativeControls, ...rest } =
-    result.replayed!;
+    replayed;
   const report: ModelCheck = {
     ...emptyReport(model),
     verdict,
-    cached,
-    ...(!isByEngine && (cached || rest.isSimulationCached) && { modelCheckCached: true }),
+    cached: rest.cached === true,
+    ...(rest.isSimulationCached && { modelCheckCached: true }),
     behaviours: paths,
     histories,
     ...(guided && { guided }),
@@ -552,7 +528,7 @@ async function checkBySampling(
   };
   return {
     ...emptyResult,
-    findings: withSubject(mergeFindings(codeFindings(result)), model.name),
+    findings: withSubject(mergeFindings([rest.findings]), model.name),
     code: rest.code,
     models: [report],
     negativeControls,

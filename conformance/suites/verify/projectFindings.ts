@@ -14,6 +14,7 @@ import { omittedChecksText, tierName } from '../../results/verify/labels.ts';
 import type { OmittedTier, VerifyReport } from '../../results/schemas/verifyReport.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
 import { includesModule, specClosure, type SpecClosure } from '../../tla/modules/specClosure.ts';
+import { unchangedGapName } from '../../base/verdict/conclude.ts';
 import { gap, mergeFindings, type Findings, type Gap } from '../../base/verdict/findings.ts';
 import type { ModelCheck } from '../../results/verify/verifyRun.ts';
 import { portablePath } from '../../base/io/portablePath.ts';
@@ -185,7 +186,7 @@ export function skipGaps(
 ): Gap[] {
   const advice = lacksJava && { next: 'Install Java 11 or newer, and put it on the PATH.' };
   const unselected = groupedBy(
-    skipped.filter(({ cause }) => cause === 'only' || cause === 'shard'),
+    skipped.filter(({ cause }) => cause !== undefined && cause !== 'tier'),
     ({ reason }) => reason,
   );
   return [
@@ -199,6 +200,7 @@ export function skipGaps(
       ),
     ...unselected.map((group) =>
       gap('not-selected', `${counted(group.length, 'check')} did not run`, {
+        ...(group[0]!.cause === 'unchanged' && { name: unchangedGapName }),
         accepted: group[0]!.reason,
       }),
     ),

@@ -68,7 +68,13 @@ export function judgeRun(
   run: Run,
 ): { findings: Findings; problems: RunProblem[] } & Pick<VerifyRun, 'code'> {
   const { project, results, complete, interrupted } = run;
-  const checkedDirectories = new Set(results.map(({ directory }) => directory));
+  const unchanged = run.skipped
+    .filter(({ cause }) => cause === 'unchanged')
+    .map(({ what }) => what);
+  const checkedDirectories = new Set([
+    ...results.map(({ directory }) => directory),
+    ...project.models.filter(({ name }) => unchanged.includes(name)).map((it) => it.specDirectory),
+  ]);
   const isUnfiltered = complete || !run.skipped.some(({ cause }) => cause === 'only');
   const directories = project.directories.filter(
     ({ specDirectory }) => isUnfiltered && checkedDirectories.has(specDirectory),
@@ -84,7 +90,7 @@ export function judgeRun(
       errors.map((each) => errorFindings(each, directory, findings)),
     ),
     ...actionFindings(run),
-    { claims: [], gaps: [...newGuardGaps(project, run.guards), ...codeGaps] },
+    { claims: [], gaps: [...newGuardGaps(project, run.guards, unchanged), ...codeGaps] },
     { claims: [], gaps: run.baselineGaps ?? [] },
     ...directories.map((directory) => directoryFindings(directory, run)),
     { claims: [], gaps: (project.settingsFiles ?? []).flatMap(repeatedKeyGaps) },
@@ -218,7 +224,7 @@ function actionFindings(run: Run): Part[] {
   );
   const incomplete = [...unfinished, ...(run.bail?.unfinished ?? [])];
   const judged = models.filter(({ room }) => !incomplete.some((each) => each.room === room));
-  const unselected = skipped.filter(({ cause }) => cause === 'only' || cause === 'shard');
+  const unselected = skipped.filter(({ cause }) => cause !== undefined && cause !== 'tier');
   const partOf = (unreached: UnreachedAction): Part => {
     const { specDirectory, action: name, text } = unreached;
     const isLeftToOthers = project.models.some(

@@ -72,7 +72,6 @@ async function search(
       search: { ...sample, repeat, seeds: row.search?.seeds ?? 1, paths: 0, mutants: [] },
     }),
     ...(goals && { goals: [...goals] }),
-    // A problem also keeps the result out of the cache.
     problems: failure === undefined ? [] : [{ ...failure, repeat }],
   };
   return [searched, result];

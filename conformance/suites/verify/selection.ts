@@ -27,6 +27,8 @@ export interface SelectionOptions {
   readonly shard?: Shard | undefined;
   /** The checks of `shard`, which `select` computes. */
   readonly shardNames?: ReadonlySet<string>;
+  /** The checks that `--changed` leaves out. They still count when the shards are formed. */
+  readonly unchangedNames?: ReadonlySet<string> | undefined;
   readonly tierCommands?: Project['tierCommands'];
 }
 
@@ -45,7 +47,7 @@ export function select<Options extends SelectionOptions>(
   project: Project,
   request: Options,
 ): Selection<Options> {
-  const unsharded = { tierCommands: project.tierCommands, ...request };
+  const unsharded = { tierCommands: project.tierCommands, ...request, unchangedNames: undefined };
   const checks = [
     ...project.models,
     ...project.proofs,
@@ -58,7 +60,11 @@ export function select<Options extends SelectionOptions>(
   const selected = checks.filter((check) => whyNotSelected(check, unsharded) === undefined);
   const shardNames =
     request.shard && namesInShard(selected.map(shardedCheckOf(project)), request.shard);
-  const options = { ...unsharded, ...(shardNames && { shardNames }) };
+  const options = {
+    ...unsharded,
+    unchangedNames: request.unchangedNames,
+    ...(shardNames && { shardNames }),
+  };
   const selectedModels = project.models.filter(
     (model) => whyNotSelected(model, options) === undefined,
   );
@@ -105,7 +111,7 @@ function matchesOnly(
  * explicitly. If it matches only the spec directory, the tier applies.
  */
 export function whyNotSelected(check: Selectable, options: SelectionOptions): Skip | undefined {
-  const { tier, only, isTierExplicit = false, shardNames } = options;
+  const { tier, only, isTierExplicit = false, shardNames, unchangedNames } = options;
   if (!matchesOnly(check, options))
     return { reason: `not chosen by --only ${only}`, cause: 'only' };
   const isSelectedByName =
@@ -113,8 +119,9 @@ export function whyNotSelected(check: Selectable, options: SelectionOptions): Sk
     (only === check.name || !`${check.specDirectory}/`.includes(withSlashes(only)));
   if (!includesTier(tier, tierOf(check)) && (!isSelectedByName || isTierExplicit))
     return otherTier(tierOf(check), options);
-  return shardNames?.has(check.name) === false
-    ? { reason: 'in another shard', cause: 'shard' }
+  if (shardNames?.has(check.name) === false) return { reason: 'in another shard', cause: 'shard' };
+  return unchangedNames?.has(check.name) === true
+    ? { reason: 'unchanged since the last pass', cause: 'unchanged' }
     : undefined;
 }
 

@@ -72,11 +72,11 @@ export function summarize(input: SummaryInput): VerifyRun {
   const isWhole =
     input.complete &&
     shard === undefined &&
+    skipped.every(({ cause }) => cause !== 'unchanged') &&
     (tier === 'fast' || tier === 'long') &&
     checks.every(({ verdict }) => verdict === 'ok') &&
     bail === undefined &&
     !input.interrupted;
-  const notCached = [...new Set(results.flatMap((result) => result.notCached ?? []))];
   const unused = isWhole ? unusedAcceptances(conclusion.gaps, policy) : [];
   return {
     schema: 'bisim.verify.1',
@@ -116,7 +116,6 @@ export function summarize(input: SummaryInput): VerifyRun {
     cached:
       checks.length > 0 &&
       [...checks, ...mutants, ...sampledMutants].every((each) => 'cached' in each && each.cached),
-    ...(notCached.length > 0 && { notCached }),
     environment: input.environment,
     seed: project.seed,
     ...(input.times && { tasks: input.times }),

@@ -13,7 +13,6 @@ import type { InputListener } from '../../project/config/inputListener.ts';
 import type { Project } from '../../project/config/project.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
-import { environmentHash } from '../../project/config/environmentHash.ts';
 import type { Shard } from '../../checks/replay/shards/shard.ts';
 import { betterSample } from '../../checks/linearize/historyView.ts';
 import { checkConfigImport } from '../../base/userCode/guardedImport.ts';
@@ -29,10 +28,12 @@ import { rejectInvalidOptions } from '../../project/config/libraryOptions.ts';
 import { Bail } from './bail.ts';
 import { capacityOf } from './capacity.ts';
 import { executePlan } from './executePlan.ts';
+import { LastPasses } from './lastPasses.ts';
 import { loadSelected } from './loadSelected.ts';
 import { withMutantsLast } from './mutantsLast.ts';
 import { plan } from './plan.ts';
 import type { KeptPool } from './pool.ts';
+import type { SelectionOptions } from './selection.ts';
 import type { SummaryInput } from './summary.ts';
 import type { TaskResult } from './task.ts';
 import { readGuardRecord } from './guardRecord.ts';
@@ -52,6 +53,11 @@ export interface VerifyRequest {
   readonly only?: string;
   /** Whether `tier` also limits the models that `only` selects by name. Default: false. */
   readonly isTierExplicit?: boolean;
+  /**
+   * Leaves out the checks of code whose files are unchanged since their last pass, and reports them as
+   * not run. A run that records or updates the baseline leaves out none. Default: false.
+   */
+  readonly changed?: boolean | undefined;
   /** Runs only this part of the selected checks. */
   readonly shard?: Shard | undefined;
   /** How many tasks run at once. Replaces the `parallel` of the project's config. */
@@ -115,7 +121,11 @@ export async function verifyProject(
       temporary: temporaryFolder,
       transpiled: transpileCacheFolder,
     });
-    const completed = await runAll({ project, titles, options }, context, listener);
+    const passes = new LastPasses(project, loadedConfig.config, options, context);
+    const skipsUnchanged = options.changed && options.cache && !options.record && !options.baseline;
+    const unchangedNames = skipsUnchanged ? await passes.unchangedNames() : undefined;
+    const request = { ...options, unchangedNames };
+    const completed = await runAll({ project, titles, options: request }, context, listener);
     checkConfigImport(config);
     const run = await summarizeWithBaseline(baselinePathOf(config), options.baseline, {
       project,
@@ -134,6 +144,7 @@ export async function verifyProject(
       interrupted: options.signal.aborted,
       seconds: (performance.now() - startMs) / 1_000,
     });
+    await passes.update(run, completed.results, options.cache);
     listener.concluded(run);
     const errors = completed.results.flatMap((result) => result.errors);
     const drawings = mergeDrawings(completed.results, project);
@@ -160,13 +171,8 @@ function mergeDrawings(results: readonly TaskResult[], project: Project): Drawin
   return {
     graphs: sorted.flatMap(({ drawings }) => drawings?.graphs ?? []),
     histories: sorted.flatMap(({ drawings }) => drawings?.histories ?? []),
-    sample: sorted.map(sampleOf).reduce(betterSample, undefined),
+    sample: sorted.map(({ drawings }) => drawings?.sample).reduce(betterSample, undefined),
   };
-}
-
-function sampleOf({ models, drawings }: TaskResult): Drawings['sample'] {
-  const sample = drawings?.sample;
-  return sample && models[0]?.cached ? { ...sample, source: `${sample.source} (cached)` } : sample;
 }
 
 /** Downloads TLC during `work`, unless the project has no spec directory and so may not need it. */
@@ -202,7 +208,6 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
     cache,
     transpiled: transpileCacheFolder,
     temporary: temporaryFolder,
-    environmentHash: environmentHash(root),
     record: options.record,
     // Recorded counts must be those of TLC's own search.
     checker: options.record && checker === 'auto' ? 'both' : checker,
@@ -223,7 +228,7 @@ async function runAll(
     project,
     titles,
     options,
-  }: Pick<SummaryInput, 'project' | 'titles'> & { options: VerifyRequest },
+  }: Pick<SummaryInput, 'project' | 'titles'> & { options: VerifyRequest & SelectionOptions },
   context: RunContext,
   listener: VerifyListener,
 ): Promise<Pick<SummaryInput, 'results' | 'skipped' | 'omitted' | 'times' | 'bail'>> {

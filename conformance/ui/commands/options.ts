@@ -181,7 +181,7 @@ export const projectConfig = text(
 );
 
 export const cache = toggle(
-  'Reuse cached results while the spec, code and options are unchanged',
+  'Reuse the cached results of models, proofs and mutants. The code itself always runs',
   true,
 );
 

@@ -40,6 +40,10 @@ const flags = {
     text('TEXT', 'Run only the checks whose name or spec directory contains this text'),
     'It selects models, proofs, combinations, harnesses, races and clusters, with their mutants. A cfg stands for its model’s name. Selecting nothing is an error',
   ),
+  changed: withDetails(
+    toggle('Skip the checks of code whose files are unchanged since their last pass', false),
+    'They are reported as not run. Adapters, clusters and harnesses always run, and so does every check with --record, --baseline or --prune-baseline',
+  ),
   bail: withDetails(
     toggle('Stop at the first failure, and say which tasks did not finish', false),
     'An inconclusive check does not stop the run',

@@ -29,6 +29,7 @@ const optionNames = exhaustiveFieldList<VerifyOptions>()([
   'tier',
   'only',
   'isTierExplicit',
+  'changed',
   'shard',
   'parallel',
   'bail',

@@ -42,7 +42,6 @@ async function replay(
   const { replayBinding } = await importBuilt<typeof ReplayBinding>('ui/library/replayBinding.js');
   const path = queue === 'correct' ? 'correct.ts' : `races/${queue}.ts`;
   const bound = await bindingFiles({ path, from: import.meta.dirname });
-  // The binding imports a package, so only the model's graph is cached and never the result.
   return (await replayBinding(bound, { ...options, here: true, gaps: {} })).report;
 }
 

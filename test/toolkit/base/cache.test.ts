@@ -102,19 +102,6 @@ describe('Cache', () => {
     await expect(cache.get('../escape')).rejects.toThrow(TypeError);
   });
 
-  it('evicts the least recently used entries', async () => {
-    const keys = ['a', 'b', 'c'].map((part) => cacheKey([part]));
-    for (const [i, k] of keys.entries()) {
-      await cache.put(k, Buffer.alloc(1000));
-      const used = new Date(1_000_000 + i * 1000);
-      await utimes(join(folder, k.slice(0, 2), k.slice(2)), used, used);
-    }
-    // Returns the bytes freed: one entry of 1,000 bytes and its 40-byte header.
-    expect(await cache.prune(2500)).toBe(1040);
-    const isPresent = await Promise.all(keys.map(async (k) => (await cache.get(k)) !== undefined));
-    expect(isPresent).toEqual([false, true, true]);
-  });
-
   it(
     'never returns a partial entry during concurrent reads and writes',
     { tags: 'slow' },

@@ -3,9 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { Random } from '../../../conformance/base/runtime/random.ts';
 import { SubjectRuntime } from '../../../conformance/base/runtime/subjectRuntime.ts';
 import { globalTemporal } from '../../../conformance/base/runtime/temporal.ts';
-import { findSourceInputs } from '../../../conformance/base/userCode/compiler/sourceInputs.ts';
-import { linesReadAtLoadOf, loadModule } from '../../../conformance/base/userCode/loadModule.ts';
-import { SourceTree } from './userCode/sourceTree.ts';
 
 const read = (method: string, ...args: string[]): string =>
   String(Reflect.apply(Reflect.get(globalTemporal()!.Now, method) as () => unknown, null, args));
@@ -35,19 +32,4 @@ describe.skipIf(globalTemporal() === undefined)('Temporal.Now', () => {
     });
     expect(Math.abs(Date.parse(read('instant')) - Date.now())).toBeLessThan(60_000);
   });
-
-  it('is noticed if a function reads it while its module is loaded', async () => {
-    const source = 'const now = () =>\n  Temporal.Now.instant();\nexport const result = [now()];';
-    const path = new SourceTree({ 'main.ts': source }).path('main.ts');
-    const { result } = await loadModule(path);
-    expect(linesReadAtLoadOf(result as object)?.get(path)).toEqual(new Set([2]));
-  });
-});
-
-it.each([
-  ['Temporal.Now.instant()', ['clock']],
-  ['Temporal.Now.timeZoneId()', ['environment']],
-  ['Temporal.Duration.from("PT1S")', []],
-])('classes the inputs of %s', (source, kinds) => {
-  expect(findSourceInputs('a.ts', source).hidden.map(({ kind }) => kind)).toEqual(kinds);
 });

@@ -100,14 +100,8 @@ describe('a project', () => {
   it('changes the hash of a binding when a file that it imports changes', async () => {
     const importing = { 'lock.ts': `import './code.ts';\n${binding}` };
     const hashOf = async (code: string): Promise<string | undefined> =>
-      (await load({ ...importing, 'code.ts': code })).models[0]?.binding?.hash;
+      (await load({ ...importing, 'code.ts': code })).models[0]?.binding?.version.hash;
     expect(await hashOf('export const a = 1;')).not.toBe(await hashOf('export const a = 2;'));
-  });
-
-  it('detects code that may read files other than its imports', async () => {
-    const { models } = await load({ 'lock.ts': `import 'node:fs';\n${binding}` });
-    // `opaque` gives the reason why the code's imports may not be all that it depends on.
-    expect(models[0]?.binding?.closure.opaque).toContain('node:fs');
   });
 });
 

@@ -65,6 +65,7 @@ function verifyWith(
     ...(flags.pruneBaseline && { baseline: 'prune' }),
     tier: storedTier(tier ?? 'default'),
     isTierExplicit: tier !== undefined,
+    changed: flags.changed,
     bail: flags.bail,
     consequences: flags.consequences,
     shard: flags.shard,

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { packageNameOf } from '../../../base/userCode/installedPackages.ts';
 import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import { isKeptByNode, isToolkit, type CodeClosure } from '../../../base/userCode/codeClosure.ts';
-import { packageFilesOf } from '../../../project/config/environmentHash.ts';
+import { packageFilesOf } from '../../../project/config/packageFiles.ts';
 import type { InputListener } from '../../../project/config/inputListener.ts';
 import { projectRoot } from '../../../project/config/specFiles.ts';
 

@@ -5,7 +5,8 @@ import ts from 'typescript';
 import { afterAll, afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { graphOf } from '../../../../bench/modelGraph.ts';
 import { unrunBranches } from '../../../../conformance/base/codeCoverage/codeCoverage.ts';
-import { codeClosure, hashClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
+import { codeClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
+import { codeVersion } from '../../../../conformance/base/userCode/codeVersion.ts';
 import { loadModule } from '../../../../conformance/base/userCode/loadModule.ts';
 import { errorOf } from '../../../../conformance/checks/replay/thrownError.ts';
 import { acceptanceKeys } from '../../../../conformance/base/verdict/gapPolicy.ts';
@@ -217,9 +218,9 @@ it('follows the source map of a build, unless it is stale or missing', async () 
   const check = await measure('dist/built.mjs');
   expectMarkedLines(check, branches);
   const closure = codeClosure(check.entry);
-  const hash = hashClosure(project.root, closure);
+  const { hash } = codeVersion(project.root, closure);
   project.write({ 'src/built.mts': '', 'src/bare.mts': '', 'dist/bare.mjs': branches });
-  expect(hashClosure(project.root, closure)).not.toBe(hash);
+  expect(codeVersion(project.root, closure).hash).not.toBe(hash);
   project.write({ 'bundle.mjs': built.outputText });
   for (const [file, id, name] of [
     ['dist/built.mjs', 'shadowed-source', 'built.mts'],

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { hashClosure } from '../../../../conformance/base/userCode/codeClosure.ts';
+import { codeVersion } from '../../../../conformance/base/userCode/codeVersion.ts';
 import { assumedBuildGaps } from '../../../../conformance/project/config/assumedBuild.ts';
 import { codeEdits } from '../../../../conformance/suites/mutate/codeEdits.ts';
 import { SourceTree, tsconfig, type Files } from './sourceTree.ts';
 
 const gapNames = (tree: SourceTree) => assumedBuildGaps(tree.closure()).map(({ name }) => name);
-const hashOf = (tree: SourceTree) => hashClosure(tree.root, tree.closure());
+const hashOf = (tree: SourceTree) => codeVersion(tree.root, tree.closure()).hash;
 const installed = (version: string): Files => ({
   'node_modules/typescript/package.json': { version },
 });

@@ -28,10 +28,8 @@ async function replay<S>(
   // Opening a store costs more than a test, so it is closed only after the last one.
   const open = { ...binding, close: () => undefined } as AnyRunningBinding;
   const bound = await boundModel(open, { path: join(folder, 'bisim.config.ts'), from: folder });
-  // All variants have the same path, so their results must not be cached.
-  const closure = { ...bound.closure, opaque: 'the binding is built by a test' };
   const settings = { here: true, mode: 'overlap', steps: 150, ...options } as const;
-  return (await replayBinding({ ...bound, closure }, settings)).report;
+  return (await replayBinding(bound, settings)).report;
 }
 
 /** The events of the failing schedule, each with the text of its source line. */

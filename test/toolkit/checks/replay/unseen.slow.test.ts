@@ -146,7 +146,7 @@ describe('a replay with ignored actions', () => {
     };
     const run = mergeResults(shardResults, target, { settings, binding });
     const bound = { binding, path: '/p/c.ts', files: { cfg: '/p/C.cfg', name: 'C' } } as BoundModel;
-    const metadata = { shard: { index: 0, count: 1 }, source: null, cached: false, seconds: 0 };
+    const metadata = { shard: { index: 0, count: 1 }, source: null, seconds: 0 };
     return concludeReplay(run, { bound, settings, findings: run.findings, ...metadata }).report;
   }
 

@@ -390,10 +390,9 @@ describe('in verify', () => {
 
     toy.write({ 'specs/mutants.json': [] });
     expect((await toy.run(['verify', '--baseline', ...engine])).exitCode).toBe(0);
-    const cached = await toy.verify(engine);
-    expect(cached.exitCode).toBe(0);
-    expect(cached.report.models[0]!.cached).toBe(true);
-    expect(gapIdsOf(cached.report)).toContain('waived-failure');
+    const again = await toy.verify(engine);
+    expect(again.exitCode).toBe(0);
+    expect(gapIdsOf(again.report)).toContain('waived-failure');
 
     writeFileSync(saved, '{}');
     const edited = await toy.run(['verify', ...engine]);

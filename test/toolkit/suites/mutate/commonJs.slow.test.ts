@@ -44,12 +44,11 @@ afterAll(async () => {
 });
 
 it('follows require to files, folders, JSON and the main file of a package.json', () => {
-  const { files, opaque } = codeClosure(pathOf('app/light.ts'));
+  const { files } = codeClosure(pathOf('app/light.ts'));
   expect(files.map((path) => relative(project.root, path))).toEqual([
     ...Object.keys(requiredFiles),
     'app/light.ts',
   ]);
-  expect(opaque).toBeDefined();
 });
 
 const { signal } = new AbortController();

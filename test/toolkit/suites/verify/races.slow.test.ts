@@ -1,10 +1,13 @@
 /** `verify` on a project that has only bindings without a spec. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { isOpen } from '../../../../conformance/base/verdict/conclude.ts';
 import type { ConfigInput } from '../../../../conformance/config.ts';
-import { verifyReportSchema } from '../../../../conformance/results/schemas/verifyReport.ts';
+import {
+  verifyReportSchema,
+  type VerifyReport,
+} from '../../../../conformance/results/schemas/verifyReport.ts';
 import { assertBuildIsFresh, ToyProject } from '../../toyProject.ts';
 
 const atomicTake = 'return store.take();';
@@ -40,7 +43,6 @@ const configText = (config: ConfigInput): string =>
 
 function project(config: ConfigInput) {
   const toy = new ToyProject({
-    'package-lock.json': '{}',
     'bisim.config.ts': configText(config),
     'src/atomic.ts': shop(atomicTake),
     'src/racy.ts': shop(racyTake),
@@ -52,7 +54,7 @@ function project(config: ConfigInput) {
   const write = (file: string, text: string): void => writeFileSync(join(toy.root, file), text);
   const edit = (file: string, from: string, to: string): void =>
     write(file, read(file).replace(from, to));
-  // No Java is on this path. Coverage, and so the cache, needs the built command's worker threads.
+  // No Java is on this path. Coverage needs the built command's worker threads.
   const bisim = (...args: string[]) => toy.run(args, { PATH: toy.root, JAVA_HOME: '' });
   const verify = async (...flags: string[]) =>
     verifyReportSchema.parse(JSON.parse((await bisim('verify', '--json', ...flags)).stdout));
@@ -90,7 +92,7 @@ describe('a binding without a spec', { timeout: 60_000 }, () => {
     expect(read('report.xml')).toMatch(/<testcase [^>]*name="racy"[^>]*>\s*<failure/);
     expect(read('report.html')).toContain('A check failed in racy');
     const again = await verify('--only', 'racy');
-    expect(again.races).toMatchObject([{ name: 'racy', verdict: 'violation', cached: false }]);
+    expect(again.races).toMatchObject([{ name: 'racy', verdict: 'violation' }]);
     expect(again.problems[0]).toMatch(/^racy: .*overlapped/);
   });
 
@@ -120,46 +122,62 @@ describe('a binding without a spec', { timeout: 60_000 }, () => {
   });
 });
 
-describe('the cache', { timeout: 60_000 }, () => {
-  it('repeats a pass with its claims and gaps, until the code is edited', async () => {
-    const { verify, edit } = project({ races: [good] });
-    const { cached, claims, gaps, knownBad } = await verify();
-    expect(cached).toBe(false);
-    expect(await verify()).toMatchObject({ verdict: 'ok', cached: true, claims, gaps, knownBad });
-    expect(await verify('--no-cache')).toMatchObject({ cached: false });
-    edit('src/atomic.ts', atomicTake, racyTake);
-    expect(await verify()).toMatchObject({ verdict: 'violation', cached: false });
+describe('--changed', { timeout: 60_000 }, () => {
+  const namesOf = ({ races = [] }: VerifyReport): string[] => races.map(({ name }) => name);
+
+  it('skips a pass, but no failure, and calls no branch of the skipped code unrun', async () => {
+    const races = [good, racy].map((each) => ({ ...each, code: ['src'] }));
+    const { bisim, verify, edit, read } = project({ races });
+    await verify();
+    const failing = await verify('--changed');
+    expect(namesOf(failing)).toEqual(['racy']);
+    expect(failing.skipped).toMatchObject([{ what: 'good', cause: 'unchanged' }]);
+
+    edit('src/racy.ts', racyTake, atomicTake);
+    const repaired = await verify('--changed');
+    expect(repaired.verdict).toBe('ok');
+    expect(repaired.gaps!.filter(isOpen).map(({ id }) => id)).not.toContain('unrun-code');
+    expect(repaired.claims!.map(({ subject }) => subject)).not.toContain('good');
+
+    const reporters = ['--reporter', 'text', '--reporter', 'html=report.html'];
+    const { exitCode, stdout } = await bisim('verify', '--changed', ...reporters);
+    expect(exitCode).toBe(0);
+    expect(stdout).toContain('no check was run');
+    expect(read('report.html')).toContain('good, racy: unchanged since the last pass');
   });
 
-  it(
-    'misses after a change of the binding, the settings or the lockfile',
-    { tags: 'full' },
-    async () => {
-      const { verify, write } = project({ races: [good] });
-      await verify();
-      expect((await verify()).cached).toBe(true);
-      const changes = [
-        ['good.ts', binding('atomic').replace("'shop'", "'store'")],
-        ['package-lock.json', '{ "lockfileVersion": 3 }'],
-        ['bisim.config.ts', configText({ races: [good], seed: 2 })],
-        ['bisim.config.ts', configText({ races: [{ ...good, steps: 301 }] })],
-      ] as const;
-      for (const [file, text] of changes) {
-        write(file, text);
-        expect((await verify()).races, text).toMatchObject([{ verdict: 'ok', cached: false }]);
-      }
-    },
-  );
+  it('is the only way to skip code, and forgets a pass once the same files fail', async () => {
+    const { verify, write } = project({ races: [good] });
+    const body = `if (!existsSync('broken')) ${atomicTake}\n${racyTake}`;
+    write('src/atomic.ts', `import { existsSync } from 'node:fs';\n${shop(body)}`);
+    expect((await verify()).verdict).toBe('ok');
+    write('broken', '');
+    expect((await verify()).verdict).toBe('violation');
+    expect((await verify('--changed')).verdict).toBe('violation');
+  });
 
-  it('keeps nothing about code that reads the environment, or that has no lockfile', async () => {
-    const { root, verify, write } = project({ races: [good] });
-    write('src/atomic.ts', shop(`void process.env['URL'];\n  ${atomicTake}`));
+  it('does not skip code that was rewritten during its pass', async () => {
+    const { verify, edit } = project({ races: [good] });
+    const rewrite = `const fs = await import('node:fs');
+      fs.writeFileSync('src/atomic.ts', fs.readFileSync('src/atomic.ts'));`;
+    edit('good.ts', 'export default', `${rewrite}\nexport default`);
+    expect((await verify()).verdict).toBe('ok');
+    expect(namesOf(await verify('--changed'))).toEqual(['good']);
+  });
+
+  it('does not skip a check that a gap of the whole run has failed', { tags: 'full' }, async () => {
+    const { verify, edit } = project({ races: [good], gaps: { strict: true } });
+    edit('src/atomic.ts', atomicTake, `if (!store) return 'closed';\n  ${atomicTake}`);
     await verify();
-    expect(await verify()).toMatchObject({ verdict: 'ok', cached: false });
-    write('src/atomic.ts', shop(atomicTake));
-    rmSync(join(root, 'package-lock.json'));
+    expect((await verify('--changed')).verdict).toBe('unknown');
+  });
+
+  it('skips nothing for other settings, or to update the baseline', { tags: 'full' }, async () => {
+    const { verify, write } = project({ races: [good] });
     await verify();
-    expect(await verify()).toMatchObject({ verdict: 'ok', cached: false });
+    expect(namesOf(await verify('--changed', '--prune-baseline'))).toEqual(['good']);
+    write('bisim.config.ts', configText({ races: [good], seed: 2 }));
+    expect(namesOf(await verify('--changed'))).toEqual(['good']);
   });
 });
 

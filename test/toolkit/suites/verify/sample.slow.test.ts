@@ -92,8 +92,10 @@ describe.skipIf(!hasJava)('generated mutants', { timeout: 240_000 }, () => {
     'are killed by any model of the binding, and cached until a model changes',
     { tags: 'full' },
     async () => {
-      expect(await verify()).toMatchObject({ exitCode: 0, gaps: [], cached: false });
-      expect(await verify()).toMatchObject({ exitCode: 0, cached: true });
+      expect(await verify()).toMatchObject({ exitCode: 0, gaps: [] });
+      expect((await verify()).sampledMutants).toContainEqual(
+        expect.objectContaining({ cached: true }),
+      );
       project.write({ 'jar/Large.cfg': cfg('1') });
       expect(await verify()).toMatchObject({ exitCode: 4, survivors: [{ name }] });
     },

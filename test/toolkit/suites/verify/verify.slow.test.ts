@@ -71,19 +71,22 @@ describe('a project that conforms', () => {
     });
   });
 
-  it(
-    'is reported from the cache if nothing changed, and marked as cached',
-    { tags: 'full' },
-    async () => {
-      const { report, exitCode } = await verify(project);
-      expect([exitCode, report.cached, report.models[0]?.cached]).toEqual([0, true, true]);
-      expect(report.models[0]?.modelCheckCached).toBe(true);
-    },
-  );
+  it('replays the code again, and takes the model and the mutants from the cache', async () => {
+    const { report } = await verify(project);
+    expect(report).toMatchObject({ verdict: 'ok', cached: false });
+    expect(report.models).toMatchObject([{ cached: false, modelCheckCached: true }]);
+    expect(report.mutants.list).toMatchObject([{ cached: true }, { cached: true }]);
+  });
+
+  it('runs and establishes nothing with --changed', async () => {
+    const { report } = await verify(project, ['--changed']);
+    expect(report).toMatchObject({ verdict: 'ok', models: [], claims: [], tasks: [] });
+    expect(report.skipped.map(({ cause }) => cause)).toEqual(Array(3).fill('unchanged'));
+  });
 
   it('is checked again with --no-cache', { tags: 'full' }, async () => {
     const { report } = await verify(project, ['--no-cache']);
-    expect([report.cached, report.verdict]).toEqual([false, 'ok']);
+    expect([report.models[0]?.modelCheckCached, report.verdict]).toEqual([undefined, 'ok']);
   });
 
   it('is checked again with a warning if the cache is corrupt', { tags: 'full' }, async () => {
@@ -94,7 +97,7 @@ describe('a project that conforms', () => {
       project.write({ [path.slice(project.root.length + 1)]: bytes.toString('latin1') });
     }
     const { report, exitCode, stderr } = await verify(project);
-    expect([exitCode, report.models[0]?.cached]).toEqual([0, false]);
+    expect([exitCode, report.models[0]?.modelCheckCached]).toEqual([0, undefined]);
     expect(stderr).toMatch(/warning: .*damaged/);
   });
 });
@@ -150,16 +153,14 @@ Both == []Natural /\ []Low
 );
 
 describe('changed code', () => {
-  it('never passes from the cache', async () => {
+  it('is not skipped by --changed', async () => {
     const project = resetProject();
     expect((await verify(project)).exitCode).toBe(0);
     project.write({
       'src/register.ts': toyFiles['src/register.ts'].replace("=== 'open'", "!== 'idle'"),
     });
-    const { report, exitCode } = await verify(project);
+    const { report, exitCode } = await verify(project, ['--changed']);
     expect([exitCode, report.models[0]?.verdict]).toEqual([1, 'violation']);
     expect(report.problems.join('\n')).toMatch(/forbidden: .*Apply/);
-    // TLC's result comes from the cache, but the replay of the code does not.
-    expect([report.cached, report.models[0]?.cached]).toEqual([false, false]);
   });
 });

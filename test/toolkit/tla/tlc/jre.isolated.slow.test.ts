@@ -131,12 +131,6 @@ describe('getJava', () => {
     expect(await get({ ...environment, PATH: '' })).toEqual(java);
     expect(requests).toHaveLength(2);
   });
-
-  it('keeps the JRE whole when the cache is pruned', async () => {
-    const { path } = await get((await serveJre(fakeJre())).environment);
-    await new Cache({ folder: at('cache') }).prune(0);
-    expect(await findCachedJre(at(`cache/${cached()[0]}`))).toBe(path);
-  });
 });
 
 it('downloads nothing in findJava', async () => {

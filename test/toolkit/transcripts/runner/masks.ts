@@ -18,17 +18,6 @@ const timedProgressOfProve = /^(?:reading the spec|\[\d+\/\d+ proved\] .*)\n/gm;
 /** The tasks of `verify` run side by side, and each prints this line when it ends. */
 const finishedTask = /^\[\d+(\/\d+\] .*\n)/gm;
 
-/** A transcript's packages are linked, so it has no lockfile. */
-const missingLockfile = 'Not cached, because the project has no lockfile.\n';
-
-function withoutMissingLockfile(stdout: string): string {
-  const at = stdout.indexOf(missingLockfile);
-  if (at < 0) return stdout;
-  const [before, after] = [stdout.slice(0, at), stdout.slice(at + missingLockfile.length)];
-  const isParagraph = (before === '' || before.endsWith('\n\n')) && after.startsWith('\n');
-  return before + after.slice(isParagraph ? 1 : 0);
-}
-
 const earlyVerdict = /^Verdict so far for .*\n/gm;
 
 /** Moves the lines of finished tasks, and then of protocols, to the front, in alphabetical order. */
@@ -76,6 +65,6 @@ export function maskedOutput(
   const progress = [...timedProgress, ...(/\bprove\b/.test(command) ? [timedProgressOfProve] : [])];
   const messages = progress.reduce((text, pattern) => text.replace(pattern, ''), stderr);
   const ordered = /\bbisim verify\b/.test(command) ? withSortedTasks(messages) : messages;
-  const output = withoutMissingLockfile(stdout);
+  const output = stdout;
   return [...prefixedLines('!', mask(ordered)), ...prefixedLines('|', mask(output))];
 }

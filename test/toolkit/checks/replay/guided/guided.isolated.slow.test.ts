@@ -70,7 +70,7 @@ describe.skipIf(!hasJava).each([
     { tags: 'full' },
     async () => {
       const report = await walk(mailWith());
-      expect(report).toMatchObject({ verdict: 'ok', mode: 'guided', steps: 250, cached: false });
+      expect(report).toMatchObject({ verdict: 'ok', mode: 'guided', steps: 250 });
       expect(report.guided).toMatchObject({
         exhaustive: false,
         endedBy: 'steps',

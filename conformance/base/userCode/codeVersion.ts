@@ -1,0 +1,51 @@
+/**
+ * Identifies the code of a binding, for the verdicts of its mutants and for `verify --changed`.
+ *
+ * Invariant: if `isCurrent` holds after a run, then every thread of that run has loaded the very bytes
+ * that `hash` covers. An edit that was undone meanwhile restores the hash, but not the stamp.
+ */
+import { hashFiles, hashParts, stampFiles } from '../cache/contentHash.ts';
+import { hashToolkitSources } from '../installation/toolkitHash.ts';
+import { isKeptByNode, isProjectFile, type CodeClosure } from './codeClosure.ts';
+import { listPackages } from './installedPackages.ts';
+import { buildInputs } from './sourceMap.ts';
+
+export interface CodeVersion {
+  /** Covers the content of the files and packages, how they are compiled, the toolkit and Node. */
+  readonly hash: string;
+  readonly stamp: string;
+}
+
+/** By the stamp of a package's files. A project's bindings share most of their packages. */
+const packageHashes = new Map<string, string>();
+
+export function codeVersion(root: string, closure: CodeClosure): CodeVersion {
+  const files = versionedFiles(closure);
+  const stamps = [stampFiles(files)];
+  const hashes = [hashFiles(root, files), closure.settingsHash ?? ''];
+  for (const [folder, paths] of listPackages(closure.packageFolders ?? [])) {
+    const stamp = stampFiles(paths);
+    const hash = packageHashes.get(stamp) ?? hashFiles(folder, paths);
+    packageHashes.set(stamp, hash);
+    stamps.push(stamp);
+    hashes.push(hash);
+  }
+  const hash = hashParts([...hashes, hashToolkitSources(), process.version]);
+  return { hash, stamp: hashParts(stamps) };
+}
+
+/** The files of the project that a version covers. */
+export function versionedFiles({ files, buildFiles = [] }: CodeClosure): string[] {
+  const inputs = files.filter(isKeptByNode).filter(isProjectFile).flatMap(buildInputs);
+  return [...files, ...inputs, ...buildFiles];
+}
+
+/** Whether no file of the code has been written or removed since its version was taken. */
+export function isCurrent(root: string, closure: CodeClosure, version: CodeVersion): boolean {
+  try {
+    const { hash, stamp } = codeVersion(root, closure);
+    return hash === version.hash && stamp === version.stamp;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Records which checks of code have passed, so that `--changed` can leave them out. The selected
+ * models of a binding count as one check, with their mutants, because they are judged together. So does
+ * each entry of `races`. Adapters, clusters and harnesses always run, since their files are unknown.
+ *
+ * Invariants:
+ * - A record holds no result, so nothing of an earlier run is reported as established.
+ * - A pass is recorded only if its key covers every source that it loaded, and none of them was
+ *   written during the run.
+ * - A check that runs and does not pass loses its record.
+ */
+import { existsSync, realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { Cache } from '../../base/cache/cache.ts';
+import { cacheFolder } from '../../base/cache/cacheFolder.ts';
+import { hashParts } from '../../base/cache/contentHash.ts';
+import { relocate } from '../../base/codeCoverage/codeCoverage.ts';
+import { groupedBy } from '../../base/collections/groupBy.ts';
+import { portablePath } from '../../base/io/portablePath.ts';
+import { isProjectFile } from '../../base/userCode/codeClosure.ts';
+import { isCurrent, versionedFiles } from '../../base/userCode/codeVersion.ts';
+import { preventsPass } from '../../base/verdict/conclude.ts';
+import { isModelUnchanged, isRepeatable } from '../../checks/modelCheck/modelGraph.ts';
+import type { Config } from '../../config.ts';
+import type { DeclaredRaces } from '../../project/config/declaredRaces.ts';
+import type { Model, Project, VersionedCode } from '../../project/config/project.ts';
+import type { RunContext } from '../../project/tasks/runContext.ts';
+import { allChecks, checksOf } from '../../results/verify/protocolChecks.ts';
+import type { VerifyRun } from '../../results/verify/verifyRun.ts';
+import { select, selectableRaces, whyNotSelected, type SelectionOptions } from './selection.ts';
+import type { TaskResult } from './task.ts';
+
+interface CodeCheck {
+  /** Those of its models, or that of its entry of `races`. */
+  readonly names: readonly string[];
+  readonly models: readonly Model[];
+  readonly code: VersionedCode;
+}
+
+export class LastPasses {
+  readonly #cache = new Cache({ folder: cacheFolder('results'), warn: () => undefined });
+  readonly #project: Project;
+  readonly #context: RunContext;
+  readonly #bindings: readonly CodeCheck[];
+  readonly #races: readonly DeclaredRaces[];
+  readonly #settings: string;
+
+  constructor(project: Project, config: Config, request: SelectionOptions, context: RunContext) {
+    const { options, selectedModels } = select(project, request);
+    const { gapPolicy, checker, tlc } = context;
+    this.#project = project;
+    this.#context = context;
+    this.#bindings = groupedBy(
+      selectedModels.filter(({ binding }) => binding !== undefined),
+      ({ binding }) => binding!.path,
+    ).map((models) => ({
+      names: models.map(({ name }) => name),
+      models,
+      code: models[0]!.binding!,
+    }));
+    this.#races = project.races.filter((each) => !whyNotSelected(selectableRaces(each), options));
+    const isLong = request.tier === 'long';
+    this.#settings = JSON.stringify([config, gapPolicy, checker, tlc?.sha256, isLong]);
+  }
+
+  /** The names of the selected checks whose files and settings are those of a recorded pass. */
+  async unchangedNames(): Promise<Set<string>> {
+    const checks = [...this.#bindings];
+    for (const { name, path } of this.#races) {
+      const { loadRaces } = await import('./racesTask.ts');
+      // Its task reports a binding that cannot be loaded.
+      const loaded = await loadRaces(path, this.#context).catch(() => undefined);
+      if (loaded !== undefined) checks.push({ names: [name], models: [], code: loaded.code });
+    }
+    const names: string[] = [];
+    for (const check of checks)
+      if ((await this.#cache.getJson(this.#keyOf(check))) === true) names.push(...check.names);
+    return new Set(names);
+  }
+
+  /** Without `recordsPasses`, this only removes the records of the checks that did not pass. */
+  async update(
+    run: VerifyRun,
+    results: readonly TaskResult[],
+    recordsPasses: boolean,
+  ): Promise<void> {
+    const races = results.flatMap(({ races: [check] = [], loadedCode: code }) =>
+      check && code ? { names: [check.name], models: [], code } : [],
+    );
+    for (const check of [...this.#bindings, ...races]) {
+      const own = results.filter((result) =>
+        checksOf(result).some(({ name }) => check.names.includes(name)),
+      );
+      if (own.length === 0) continue;
+      const key = this.#keyOf(check);
+      if (!hasPassed(check, run)) await this.#cache.drop(key);
+      else if (recordsPasses && !wasLeftOut(check, run) && this.#isCoveredByKey(check, own))
+        await this.#cache.putJson(key, true);
+    }
+  }
+
+  #keyOf({ names, models, code }: CodeCheck): string {
+    const { root, mutants } = this.#project;
+    const specs = models.map(({ positionedHash, row }) => [positionedHash, row]);
+    const rows = mutants.filter(({ model }) => names.includes(model.name)).map(({ row }) => row);
+    const inputs = JSON.stringify([names, portablePath(root, code.path), specs, rows]);
+    return hashParts(['pass', this.#settings, inputs, code.version.hash]);
+  }
+
+  #isCoveredByKey({ models, code }: CodeCheck, results: readonly TaskResult[]): boolean {
+    return (
+      models.every((model) => isModelUnchanged(this.#context, model) && isRepeatable(model)) &&
+      isCurrent(this.#project.root, code.closure, code.version) &&
+      !results.some((result) => hasLoadedOtherSources(code, result))
+    );
+  }
+}
+
+/** The control of another check's mutant runs even if it is unchanged, but without its own mutants. */
+const wasLeftOut = ({ names }: CodeCheck, { skipped }: VerifyRun): boolean =>
+  skipped.some(({ what, cause }) => cause === 'unchanged' && names.includes(what));
+
+/** A gap or a problem that belongs to no other check, such as a branch that never ran, counts against all. */
+function hasPassed({ names }: CodeCheck, run: VerifyRun): boolean {
+  if (run.verdict === 'ok') return true;
+  if (run.verdict === 'interrupted' || run.bail || run.problems.length > 0) return false;
+  const { claims = [], gaps = [], strict = false } = run;
+  const checks = checksOf(allChecks(run));
+  const failedSubjects = [
+    ...checks.filter(({ verdict }) => verdict !== 'ok').map(({ name }) => name),
+    ...run.mutants.list.filter(({ verdict }) => verdict !== 'killed').map(({ model }) => model),
+    ...claims.filter(({ violation }) => violation !== undefined).map(({ subject }) => subject),
+    ...gaps.filter((each) => preventsPass(each, strict)).map(({ subject }) => subject),
+  ];
+  const others = checks.filter(({ name }) => !names.includes(name));
+  return failedSubjects.every((subject) => others.some(({ name }) => name === subject));
+}
+
+/** An action may import a file by a computed name, which only the coverage of its run shows. */
+function hasLoadedOtherSources({ path, closure }: VersionedCode, { code }: TaskResult): boolean {
+  if (code === undefined) return false;
+  const known = new Set(versionedFiles(closure).map((file) => realpathSync(file)));
+  const root = resolve('.');
+  return Object.entries(relocate(code, realpathSync(path), root).files).some(([name, kind]) => {
+    const file = resolve(root, name);
+    // A build may have been shipped without its sources.
+    return isProjectFile(file) && !known.has(file) && (kind !== 'built' || existsSync(file));
+  });
+}
