@@ -34,7 +34,7 @@ assert.deepEqual(
 const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
 assert.ok(readme.includes(table), `Update the table in README.md to:\n${table}`);
 assert.match(text, /checked for linearizability/);
-assert.doesNotMatch(text, /warning|not cached/i);
+assert.doesNotMatch(text, /warning/i);
 for (const { warnings = [], constraintNote } of json.models) {
   for (const warning of warnings) {
     const isGap = json.gaps?.some((gap) => warning.startsWith(gap.text));

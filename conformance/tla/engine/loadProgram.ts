@@ -6,7 +6,7 @@ import { deserialize, serialize } from 'node:v8';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { hashToolkitSources } from '../../base/installation/toolkitHash.ts';
-import { contentKey, isContentUnchanged } from '../spec/contentKey.ts';
+import { contentKey, guardContent } from '../spec/contentKey.ts';
 import type { Requirement } from '../spec/requirements.ts';
 import type { SpecSource } from '../spec/loadSpec.ts';
 import type { Action } from './actionSteps.ts';
@@ -95,11 +95,12 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
   const isCacheable = source.actions === undefined && source.isSingleUse !== true;
   const cached = isCacheable ? await cache.get(key, { isCode: true }) : undefined;
   if (cached !== undefined) return restoreProgram(deserialize(cached) as CachedProgram);
+  const isUnchanged = guardContent(source, specContentKey);
   const { loadSyntax } = await import('../spec/loadSpec.ts');
   const { readProgram } = await import('./readProgram.ts');
   const compiledProgram = await readProgram(source, await loadSyntax(source, specContentKey));
   // If caching fails, the program is compiled again next time.
-  if (isCacheable && (await isContentUnchanged(source, specContentKey)))
+  if (isCacheable && (await isUnchanged()))
     storeProgram(cache, key, compiledProgram).catch(() => undefined);
   return compiledProgram.program;
 }

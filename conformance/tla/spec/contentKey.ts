@@ -7,9 +7,9 @@
 //   apart from its comments.
 
 import { access } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { cacheKey } from '../../base/cache/cache.ts';
-import { isHashUnchangedAsync } from '../../base/cache/contentHash.ts';
+import { isHashUnchangedAsync, stampFiles } from '../../base/cache/contentHash.ts';
 import { hasChecksum } from '../modules/pluscal.ts';
 import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
 import { jarFor } from '../tlc/jar.ts';
@@ -53,20 +53,29 @@ export async function contentKey(source: SpecSource): Promise<string> {
     source.module.split(/[\\/]/).at(-1) ?? '',
     jar.sha256,
   ];
-  for (const folder of [dirname(source.module), ...(source.libraryPaths ?? [])]) {
-    for (const name of stagedNames(resolve(folder), ['.tla']).sort())
-      parts.push(name, positionedText(readStoredModule(join(folder, name))));
-  }
+  for (const path of modulePaths(source))
+    parts.push(basename(path), positionedText(readStoredModule(path)));
   if (parts.some(hasChecksum))
     await (await import('../tlc/currentTranslation.ts')).refreshTranslations(source);
   for (const { name, text } of source.modules ?? []) parts.push(name, text);
   return cacheKey(parts);
 }
 
+function modulePaths({ module, libraryPaths = [] }: SpecSource): string[] {
+  return [dirname(module), ...libraryPaths].flatMap((folder) =>
+    stagedNames(resolve(folder), ['.tla'])
+      .sort()
+      .map((name) => join(folder, name)),
+  );
+}
+
 /**
- * Whether the spec still has this key. Callers check it before they cache a result, in case the
- * spec was edited in the meantime.
+ * Call this before a result is computed. The returned function says whether that result belongs to
+ * `key`, which it may not if the spec was edited meanwhile, even if the edit has been undone.
  */
-export function isContentUnchanged(source: SpecSource, key: string): Promise<boolean> {
-  return isHashUnchangedAsync(key, () => contentKey(source));
+export function guardContent(source: SpecSource, key: string): () => Promise<boolean> {
+  const stamp = stampFiles(modulePaths(source));
+  return async () =>
+    (await isHashUnchangedAsync(key, () => contentKey(source))) &&
+    stampFiles(modulePaths(source)) === stamp;
 }

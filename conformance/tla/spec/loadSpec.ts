@@ -15,7 +15,7 @@ import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
 import { askResidentParser } from '../tlc/resident/residentParser.ts';
 import { SanyMessages, type SanyProblem } from '../tlc/sanyMessages.ts';
 import { makeStage, type SpecModules, type Stage, type GeneratedModule } from '../tlc/stage.ts';
-import { assertSpecExists, contentKey, isContentUnchanged } from './contentKey.ts';
+import { assertSpecExists, contentKey, guardContent } from './contentKey.ts';
 import { SpecTexts } from './mistakes/specTexts.ts';
 import { SpecError } from './specError.ts';
 import { addOrigins, SpecSyntax } from './syntax.ts';
@@ -153,10 +153,10 @@ async function loadCachedExport(source: SpecSource, key: string): Promise<SpecSy
   const cached = await cache.get(exportKey);
   const maps = await moduleMaps(source);
   if (cached !== undefined) return readExport(inflateRawSync(cached).toString('utf8'), maps);
+  const isUnchanged = guardContent(source, key);
   const xml = await exportXml(source, key);
   const syntax = readExport(xml, maps);
-  if (await isContentUnchanged(source, key))
-    await cache.put(exportKey, deflateRawSync(xml, { level: 3 }));
+  if (await isUnchanged()) await cache.put(exportKey, deflateRawSync(xml, { level: 3 }));
   else syntaxCache.delete(key);
   return syntax;
 }

@@ -9,7 +9,7 @@ import { ExpressionParser, moduleSources } from '../../../tla/expression/parser.
 import { usedDefinitions, writeExpressions } from '../../../tla/expression/writeExpressions.ts';
 import { formatCfg, type Cfg } from '../../../tla/spec/cfg.ts';
 import { modelValuesIn } from '../../../tla/spec/cfgValues.ts';
-import { contentKey, isContentUnchanged } from '../../../tla/spec/contentKey.ts';
+import { contentKey, guardContent } from '../../../tla/spec/contentKey.ts';
 import { loadSyntax, type SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import { flagError, valueEntry, withEntries, type ConstantFlag } from './constantFlags.ts';
@@ -95,6 +95,7 @@ export async function withEvaluatedConstants(
   const cached = await cache.get(key);
   if (cached !== undefined)
     return withValues(JSON.parse(Buffer.from(cached).toString()) as [string, string][]);
+  const isUnchanged = guardContent(source, specKey);
   const syntax = await loadSyntax(source, specKey);
   const parser = new ExpressionParser({
     source,
@@ -109,7 +110,6 @@ export async function withEvaluatedConstants(
     await releaseParser();
   }
   const values = [...evaluator.values];
-  if (await isContentUnchanged(source, specKey))
-    await cache.put(key, Buffer.from(JSON.stringify(values)));
+  if (await isUnchanged()) await cache.put(key, Buffer.from(JSON.stringify(values)));
   return withValues(values);
 }

@@ -16,7 +16,7 @@ import { makeFolder } from '../../../base/io/makeFolder.ts';
 import { counted } from '../../../base/text/quantities.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { Cache, cacheKey } from '../../../base/cache/cache.ts';
-import { contentKey, isContentUnchanged } from '../../../tla/spec/contentKey.ts';
+import { contentKey, guardContent } from '../../../tla/spec/contentKey.ts';
 import type { SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { readSpec } from '../../../tla/spec/declarations.ts';
 import { getJar } from '../../../tla/tlc/jar.ts';
@@ -279,9 +279,10 @@ async function describeSpec(source: SpecSource): Promise<string> {
   const key = cacheKey([content, 'description']);
   const cached = await cache.getJson(key);
   if (typeof cached === 'string') return cached;
+  const isUnchanged = guardContent(source, content);
   const { variables, operators } = await readSpec(source);
   const description = `parses: ${counted(variables.length, 'variable')}, ${counted(operators.length, 'operator')}`;
-  if (await isContentUnchanged(source, content)) await cache.putJson(key, description);
+  if (await isUnchanged()) await cache.putJson(key, description);
   return description;
 }
 

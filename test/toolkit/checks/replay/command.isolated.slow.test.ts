@@ -117,6 +117,135 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     expect(first.report.knownBad.length).toBe(2);
   });
 
+  for (const mode of ['tours', 'walk', 'simulate'] as const) {
+    it(`runs mode ${mode} on pure and on running code`, { tags: 'full' }, async () => {
+      for (const binding of ['test/register.ts', 'test/running.ts']) {
+        const report = await replayInProcess(binding, { mode, num: 5, steps: 300, depth: 40 });
+        expect([report.verdict, report.reason]).toEqual(['ok', null]);
+        expect(report.paths).toBeGreaterThan(0);
+        expect(report.knownBad.length).toBeGreaterThan(0);
+        expect(report.knownBad.every(({ rejected }) => rejected)).toBe(true);
+        if (mode === 'tours') expect(report.replayed).toBe(report.edges);
+        if (mode === 'simulate') expect(report.mode).toBe('simulation');
+      }
+    });
+  }
+
+  it(
+    'splits tours into shards and threads that together cover every edge',
+    { tags: 'full' },
+    async () => {
+      const unsharded = (
+        await replayWithCli('test/running.ts', '--mode', 'tours', '--workers', '2')
+      ).report;
+      expect(unsharded).toMatchObject({ verdict: 'ok', replayed: unsharded.edges });
+      const boundFiles = await bindingFiles({ path: 'test/running.ts', from: project.root });
+      const coveredEdges = new Set<number>();
+      let paths = 0;
+      for (const index of [0, 1, 2]) {
+        const shard = { index, count: 3 };
+        const shardOutcome = await replayBinding(boundFiles, {
+          from: project.root,
+          here: true,
+          mode: 'tours',
+          shard,
+        });
+        // The outcome has one flag per edge, which is 1 if this shard replayed the edge.
+        shardOutcome.taken!.forEach((isCovered, edge) => isCovered === 1 && coveredEdges.add(edge));
+        paths += shardOutcome.report.paths;
+      }
+      expect([paths, coveredEdges.size]).toEqual([unsharded.paths, unsharded.edges]);
+      const emptyShard = { mode: 'tours', shard: { index: 999, count: 1000 } } as const;
+      expect(await replayInProcess('test/running.ts', emptyShard)).toMatchObject({
+        verdict: 'violation',
+        failures: [{ kind: 'empty' }],
+      });
+    },
+  );
+
+  for (const [name, binding, kind] of [
+    ['a lost update', 'test/lossy.ts', 'missing'],
+    ['a missing guard', 'test/lax.ts', 'forbidden'],
+    ['a missing guard in running code', 'test/laxRunning.ts', 'forbidden'],
+    ['a bug that appears only after two answers', 'test/failsAfterTwoAnswers.ts', 'missing'],
+  ] as const) {
+    it(
+      `finds ${name}, and saves a trace that reproduces the failure`,
+      { tags: 'full' },
+      async () => {
+        const report = await replayInProcess(binding, { save: `kept/${kind} 'of' ${name}` });
+        expect(report.verdict).toBe('violation');
+        const failure = report.failures.find((each) => each.kind === kind)!;
+        expect(failure.saved).toMatch(/register-[0-9a-f]{12}\.itf\.json$/);
+        // `saved` is the path of the trace file, and `repeat` is the command that replays it.
+        expect(failure.repeat).toContain('--trace');
+        expect(failure.enabled?.length).toBeGreaterThan(0);
+        // A forbidden step may leave the state unchanged, so only a missing step must have
+        // differences.
+        if (kind === 'missing') expect(failure.differences.length).toBeGreaterThan(0);
+        if (failure.kind === 'forbidden' && binding === 'test/lax.ts') {
+          expect(failure.falseGuards).toEqual(['call[c] = "applied"']);
+        }
+        const { '#meta': meta } = JSON.parse(readFileSync(failure.saved!, 'utf8')) as {
+          '#meta': { format: string };
+        };
+        expect(meta.format).toBe('ITF');
+        const rerun = await replayInProcess(binding, { traces: [failure.saved!] });
+        expect(rerun).toMatchObject({ verdict: 'violation', mode: 'trace', paths: 1 });
+        expect(rerun.failures[0]).toMatchObject({ kind, action: failure.action });
+        const correctBinding =
+          report.subject === 'running' ? 'test/running.ts' : 'test/register.ts';
+        const onCorrectCode = await replayInProcess(correctBinding, { traces: [failure.saved!] });
+        expect([onCorrectCode.verdict, onCorrectCode.failures]).toEqual(['ok', []]);
+      },
+    );
+  }
+
+  it.each(['test/register.ts', 'test/running.ts'])(
+    'still checks the action name of a trace step whose argument names are wrong, and warns (%s)',
+    async (binding) => {
+      const state = (c1: string) => ({ value: 'none', call: { c1, c2: 'idle' } });
+      const warnings: string[] = [];
+      const verdictOf = async (action: string, args: object): Promise<string> => {
+        project.write({
+          't.itf.json': {
+            states: [state('idle'), { '#meta': { action, args }, ...state('open') }],
+          },
+        });
+        const onWarning = (text: string): void => void warnings.push(text);
+        return (await replayInProcess(binding, { traces: ['t.itf.json'], onWarning })).verdict;
+      };
+
+      // The step is really Invoke(c). Wrong argument names are tolerated, but a wrong action is
+      // not.
+      expect(await verdictOf('Answer', { client: 'c1' })).toBe('violation');
+      expect(await verdictOf('Invoke', { client: 'c1' })).toBe('ok');
+      expect(await verdictOf('Invoke', { c: 'c1', to: 'c2' })).toBe('ok');
+      expect(await verdictOf('Invoke', {})).toBe('ok');
+      if (binding.includes('running')) expect(await verdictOf('Next', {})).toBe('ok');
+      else await expect(verdictOf('Next', {})).rejects.toThrow('Next');
+      expect(warnings.slice(1)).toEqual([
+        "t.itf.json: the spec declares Invoke(c), but the trace passes 'client'; the step is tried with every possible argument value",
+        "t.itf.json: the spec declares Invoke(c), but the trace passes 'c', 'to'; the extra arguments are ignored",
+        't.itf.json: the spec declares Invoke(c), but the trace passes no arguments; the step is tried with every possible argument value',
+        't.itf.json: Next is not an action of the spec',
+      ]);
+    },
+  );
+
+  it('shrinks a failure that occurs late in a long walk', async () => {
+    const report = await replayInProcess('test/failsAfterTwoAnswers.ts', {
+      mode: 'walk',
+      depth: 200,
+    });
+    const [failure] = report.failures;
+    // `foundSteps` is the length of the failing path before it was shrunk.
+    expect(failure!.foundSteps).toBeGreaterThanOrEqual(failure!.steps!);
+    // Two complete calls of three steps each, then the third call's Invoke and its refused Apply.
+    expect(failure!.steps).toBe(8);
+    expect(failure!.path!.length).toBe(7);
+  });
+
   it(
     'stops code whose promise never settles or that loops forever, and reports uncaught errors',
     { tags: 'full' },

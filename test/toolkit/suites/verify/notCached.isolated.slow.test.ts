@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Cache } from '../../../../conformance/base/cache/cache.ts';
-import { contentKey } from '../../../../conformance/tla/spec/contentKey.ts';
+import { contentKey, guardContent } from '../../../../conformance/tla/spec/contentKey.ts';
 import { prepareModel } from '../../../../conformance/tla/spec/graphOf.ts';
 import { loadSyntax } from '../../../../conformance/tla/spec/loadSpec.ts';
 import { loadModel } from '../../../../conformance/checks/validate/loadModel.ts';
@@ -35,6 +35,17 @@ function modelOptions() {
   ];
   return { module, cfg, libraryPaths: [], cache: new Cache() };
 }
+
+it.skipIf(!hasJava)('notices an edit of a spec that was undone', async () => {
+  project.write(specWithNote('before'));
+  const key = await contentKey(modelOptions());
+  const isUnchanged = guardContent(modelOptions(), key);
+  expect(await isUnchanged()).toBe(true);
+  project.write(specWithNote('after'));
+  expect(await contentKey(modelOptions())).not.toBe(key);
+  project.write(specWithNote('before'));
+  expect(await isUnchanged()).toBe(false);
+});
 
 describe.skipIf(!hasJava)('a spec that is edited after the cache lookup', () => {
   it.each<[string, () => Promise<unknown>]>([
