@@ -111,7 +111,8 @@ function unlistedFailureLines({ failures, failureCounts = [] }: ReplayReport): s
   const unlisted = failureCounts.filter(({ action }) => !listedActions.has(action));
   if (unlisted.length === 0) return [];
   const names = [...new Set(unlisted.flatMap(({ action }) => action ?? []))].join(', ');
-  return [`and ${counted(totalOf(unlisted), 'more failure')}${names && ` of ${names}`}`];
+  const count = counted(totalOf(unlisted), 'more failure');
+  return [`and ${count}${names && ` of ${names}`}; --continue lists and saves each distinct one`];
 }
 
 /** The actions that the code never took. A step that names no action may be a step of any. */
