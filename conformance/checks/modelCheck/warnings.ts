@@ -57,10 +57,6 @@ export function modelNotes(
     );
   }
   notes.push(...skippedSections(search, context).map(note));
-  addNoteIf(
-    options.run !== undefined,
-    'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',
-  );
   // A caller that requests behaviours already knows that they are a sample.
   if (typeof options.mode === 'object' && search.verdict === 'ok' && options.output === undefined)
     notes.push(

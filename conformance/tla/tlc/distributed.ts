@@ -5,6 +5,7 @@
 // - A worker that dies is replaced, and other workers search its states. If the server fails
 //   afterwards, or through a race of its own, the search starts again.
 // - No process outlives the run.
+// - No process listens beyond loopback, unless the user names another host.
 //
 // The server of TLC 1.7 checks only invariants, deadlock and Assert. The caller is responsible for
 // all other checks.
@@ -21,6 +22,8 @@ import { getJar, type Jar } from './jar.ts';
 import { getJava } from './java.ts';
 import { timerMsMax } from '../../base/userCode/watchdog.ts';
 import { runJvm, localeFlags, type JvmOptions, type JvmRun } from './jvm.ts';
+import { listenerClass } from './launcher.ts';
+import { allAddresses, isLoopback, loopback, serverAddress } from './listenAddress.ts';
 import { TlcReader } from './outputParser.ts';
 import type { TlcResult } from './result.ts';
 import { applyExitStatus, checkSideEffects, type TlcOptions } from './run.ts';
@@ -41,7 +44,6 @@ export interface DistributionOptions {
 }
 
 export const portDefault = 10_997;
-const loopback = '127.0.0.1';
 const serverClass = 'tlc2.tool.distributed.TLCServer';
 const workerClass = 'tlc2.tool.distributed.TLCWorker';
 /** How long workers may take to exit on their own after the server has exited. */
@@ -157,6 +159,7 @@ async function search(options: TlcOptions, distribution: Distribution): Promise<
   const jar = await getJar(options.jar);
   const port = distribution.port ?? (distribution.workers > 0 ? await freePort() : portDefault);
   const host = distribution.host ?? loopback;
+  const address = await serverAddress(host);
   const sideEffectRefusal = checkSideEffects(options, cfg, jar);
   if (sideEffectRefusal !== undefined) return sideEffectRefusal;
   const stage = await makeStage(options, jar);
@@ -177,6 +180,8 @@ async function search(options: TlcOptions, distribution: Distribution): Promise<
       `-D${serverClass}.report=${reportIntervalMs}`,
       '-cp',
       classPath,
+      listenerClass,
+      address,
       serverClass,
       '-tool',
       '-metadir',
@@ -188,6 +193,8 @@ async function search(options: TlcOptions, distribution: Distribution): Promise<
       `${root}.cfg`,
       `${root}.tla`,
     ];
+    const where = address === allAddresses ? 'all addresses of this machine' : address;
+    distribution.onStatus?.(`listening on port ${port} of ${where}, without a password`);
     return await runServer(options, distribution, settings, args);
   } finally {
     await stage.remove();
@@ -210,10 +217,6 @@ async function runServer(
   const stopWorkers = new AbortController();
   const stopServer = new AbortController();
   const signals = [stopServer.signal, ...(options.signal ? [options.signal] : [])];
-  // Java's RMI registry cannot be bound to a specific address.
-  distribution.onStatus?.(
-    `listening on port ${settings.port} of all addresses of this machine, without a password`,
-  );
   if (distribution.workers === 0)
     distribution.onStatus?.(
       `waiting for workers: bisim worker ${settings.host} --port ${settings.port}`,
@@ -280,7 +283,7 @@ async function superviseWorker(
   for (let attempt = 0; attempt <= restartsMax && !signal.aborted; attempt += 1) {
     const folder = join(settings.stage.folder, `worker-${workerIndex}-${attempt}`);
     await mkdir(folder);
-    const run = await runWorkerJvm(settings, { folder, threads: 1, signal });
+    const run = await runWorkerJvm(settings, { folder, threads: 1, isLocal: true, signal });
     if (run.end !== 'exited' || run.exitCode === 0) return 'ended';
     distribution.history.hasWorkerDied = true;
     distribution.onStatus?.(
@@ -295,16 +298,20 @@ async function runWorkerJvm(
   options: {
     folder: string;
     threads: number;
+    /** Whether the server, which calls the worker, runs on this machine. */
+    isLocal: boolean;
     signal: AbortSignal;
     onStdout?: (text: string) => void;
   },
 ): Promise<JvmRun> {
   const args = [
     ...javaFlags(settings, options.folder),
-    ...(settings.host === loopback ? [`-Djava.rmi.server.hostname=${loopback}`] : []),
+    ...(options.isLocal ? [`-Djava.rmi.server.hostname=${loopback}`] : []),
     `-D${workerClass}.threadCount=${options.threads}`,
     '-cp',
     settings.classPath,
+    listenerClass,
+    options.isLocal ? loopback : allAddresses,
     workerClass,
     settings.host,
   ];
@@ -343,7 +350,13 @@ export async function joinServer(options: {
     await mkdir(folder);
     const deadline = AbortSignal.timeout(options.timeoutMs);
     const signal = AbortSignal.any([options.signal, deadline]);
-    return await runWorkerJvm(settings, { ...options, folder, signal, onStdout: options.onStatus });
+    return await runWorkerJvm(settings, {
+      folder,
+      threads: options.threads,
+      isLocal: isLoopback(host),
+      signal,
+      onStdout: options.onStatus,
+    });
   } finally {
     await stage.remove();
   }

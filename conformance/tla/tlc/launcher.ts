@@ -6,6 +6,7 @@ import { jarBase64 } from './javaClasses/compiled.ts';
 
 export const launcherClass = 'bisim.tlc2.TLC';
 export const auditorClass = 'BisimAuditor';
+export const listenerClass = 'BisimListener';
 export const parserClass = 'BisimParser';
 export const translatorClass = 'BisimTranslator';
 

@@ -1,7 +1,7 @@
 /**
  * Tests a distributed search by TLC's server and workers, including a worker that is killed midway.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import {
   reconstructCounterexample,
 } from '../../../../conformance/checks/modelCheck/distributedSearch.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
-import { planRepeat } from '../../../../conformance/tla/tlc/distributed.ts';
+import { planRepeat, runDistributed } from '../../../../conformance/tla/tlc/distributed.ts';
 import { TlcReader } from '../../../../conformance/tla/tlc/outputParser.ts';
 import type { TlcResult } from '../../../../conformance/tla/tlc/result.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
@@ -85,6 +85,13 @@ function pidsOf(javaClass: 'TLCServer' | 'TLCWorker'): number[] {
     .map((line) => Number.parseInt(line, 10));
 }
 
+function listenAddressesOf(pid: number): string[] {
+  const lines = execFileSync('ss', ['-Hltnp'], { encoding: 'utf8' }).split('\n');
+  return lines
+    .filter((line) => line.includes(`pid=${pid},`))
+    .map((line) => line.split(/\s+/)[3]!.replace(/^\[::ffff:|\]?:\d+$/g, ''));
+}
+
 describe('a failure of the server', () => {
   const failure = (message: string, seconds = 15): TlcResult => ({
     ...emptyResult,
@@ -138,12 +145,29 @@ describe.skipIf(!hasJava)('a distributed search', { timeout: 240_000 }, () => {
     expect([result.verdict, result.distinct], JSON.stringify(result)).toEqual(['ok', 25 ** 3]);
   });
 
+  it.skipIf(spawnSync('ss', ['-V']).status !== 0)('listens only on loopback', async () => {
+    const stop = new AbortController();
+    const addresses = { TLCServer: new Set<string>(), TLCWorker: new Set<string>() };
+    const onStatus = (text: string): void => {
+      if (!text.startsWith('Registration')) return;
+      for (const name of ['TLCServer', 'TLCWorker'] as const)
+        addresses[name] = new Set(pidsOf(name).flatMap(listenAddressesOf));
+      stop.abort();
+    };
+    const model = {
+      module: join(folder, 'Cube.tla'),
+      cfg: 'SPECIFICATION Spec\nCONSTANT N = 99\n',
+    };
+    const limits = { timeoutMs: 180_000, memoryMb: 512, signal: stop.signal };
+    await runDistributed({ ...model, ...limits }, { workers: 1, onStatus });
+    expect(addresses.TLCServer).toEqual(new Set(['127.0.0.1']));
+    expect(addresses.TLCWorker).toEqual(new Set(['127.0.0.1']));
+  });
+
   // TLC's server shows only the last two states, so bisim searches for the path to them.
   it('names the violated property and shows the behaviour from its initial state', async () => {
     const messages: string[] = [];
     const result = await search('CONSTANT N = 5\nINVARIANT NearInv', (text) => messages.push(text));
-    expect(messages.join('\n')).toMatch(/^listening on port \d+ of all addresses/m);
-    expect(result.notes.join('\n')).toContain('listen on all addresses');
     expect(messages.at(-1)).toMatch(
       /^found a violation; searching for its full trace, 60 s at most/,
     );
