@@ -5,7 +5,7 @@
 // Java code is built for a different TLC version.
 
 import { randomUUID } from 'node:crypto';
-import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { zipEntries } from '../../base/io/zipEntries.ts';
@@ -13,6 +13,7 @@ import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { printNotice } from './java.ts';
 import { terminationSignal } from '../../base/io/signals.ts';
+import { withoutLogin } from './withoutLogin.ts';
 
 export interface ModulesPin {
   readonly release: string;
@@ -56,7 +57,6 @@ export async function communityModules(options: ModulesOptions = {}): Promise<st
       `${reason}. Downloading the CommunityModules to ${modulesFolder}. Set BISIM_COMMUNITY=off to decline.`,
     );
   const temporary = join(folder, randomUUID());
-  const jar = `${temporary}.jar`;
   try {
     const { download } = await import('./download.ts');
     // Callers that expect a short parse pass no signal, but Ctrl-C must end a download too.
@@ -64,8 +64,8 @@ export async function communityModules(options: ModulesOptions = {}): Promise<st
       terminationSignal(),
       ...(options.signal ? [options.signal] : []),
     ]);
-    await download({ url, target: jar, sha256, signal });
-    const modules = zipEntries(await readFile(jar), (name) => /^\w+\.tla$/.test(name));
+    const jar = await download({ url, sha256, signal });
+    const modules = zipEntries(jar, (name) => /^\w+\.tla$/.test(name));
     await mkdir(temporary);
     for (const [name, text] of modules) await writeFile(join(temporary, name), text);
     await rename(temporary, modulesFolder);
@@ -74,7 +74,6 @@ export async function communityModules(options: ModulesOptions = {}): Promise<st
     if (!(await isFolder(modulesFolder))) throw downloadError(url, reason, error);
   } finally {
     await rm(temporary, { recursive: true, force: true });
-    await rm(jar, { force: true });
   }
   return modulesFolder;
 }
@@ -93,7 +92,7 @@ function downloadError(url: string, reason: string | undefined, cause: unknown):
   return new EnvironmentError(
     code,
     `${subject} could not be downloaded: ${message}`,
-    `On a machine with network access, download ${url} and unzip it. Put its .tla files beside the spec, or name their folder with --library FOLDER or under \`libraries\` in the config${reason === undefined ? ', instead of asking for `community`' : ''}.`,
+    `On a machine with network access, download ${withoutLogin(url)} and unzip it. Put its .tla files beside the spec, or name their folder with --library FOLDER or under \`libraries\` in the config${reason === undefined ? ', instead of asking for `community`' : ''}.`,
     cause,
   );
 }

@@ -1,16 +1,18 @@
-// Downloads a file with a known hash.
+// Downloads a file with a known hash into memory, so that even a killed process leaves nothing.
 //
-// Invariants: the target appears atomically, and only when it is complete and verified. An
-// interrupted or rejected download leaves neither the target nor a temporary file.
+// Invariants:
+// - Only a complete and verified file is returned.
+// - A login in the URL is sent to that origin only, and appears in no error or its causes.
 //
 // Downloads of TLC 1.7.4 and the CommunityModules are tested only against a local server.
 
-import { createHash, randomUUID } from 'node:crypto';
-import { createWriteStream, createReadStream } from 'node:fs';
-import { rename, rm, stat } from 'node:fs/promises';
-import { Transform } from 'node:stream';
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { unescape } from 'node:querystring';
 import { pipeline } from 'node:stream/promises';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { withoutLogin } from './withoutLogin.ts';
 
 /** The largest download is a JRE, of about 50 MB. */
 export const downloadBytesMax = 64 * 1024 * 1024;
@@ -30,35 +32,20 @@ function reasonOf(error: unknown): string {
 }
 
 function downloadError(url: string, reason: string, cause?: unknown): EnvironmentError {
-  return new EnvironmentError('download', `${url}: ${reason}`, downloadHint, cause);
+  return new EnvironmentError('download', `${withoutLogin(url)}: ${reason}`, downloadHint, cause);
 }
 
-/** A pass-through stream that counts and hashes its bytes, and fails if they exceed the limit. */
-function createHashingStream(
-  url: string,
-  onProgress: (bytes: number) => void,
-): {
-  stream: Transform;
-  sha256: () => string;
-  bytes: () => number;
-} {
-  const hash = createHash('sha256');
-  let bytes = 0;
-  const stream = new Transform({
-    transform(chunk: Buffer, _encoding, done): void {
-      bytes += chunk.length;
-      if (bytes > downloadBytesMax) {
-        done(
-          downloadError(url, `more than ${downloadBytesMax} bytes; that is not the expected file`),
-        );
-        return;
-      }
-      hash.update(chunk);
-      onProgress(bytes);
-      done(null, chunk);
-    },
-  });
-  return { stream, sha256: () => hash.digest('hex'), bytes: () => bytes };
+/** Moves the URL's login into a header, which undici drops at a redirect to another origin. */
+function requestFor(text: string): { url: URL; headers: Record<string, string> } {
+  // The error of `new URL` would hold the password.
+  if (!/^\s*https?:\/\//i.test(text) || !URL.canParse(text))
+    throw downloadError(text, 'not an HTTP URL; in a login, percent-encode any / ? or #');
+  const url = new URL(text);
+  const login = unescape(`${url.username}:${url.password}`);
+  url.username = '';
+  url.password = '';
+  if (login === ':') return { url, headers: {} };
+  return { url, headers: { authorization: `Basic ${Buffer.from(login).toString('base64')}` } };
 }
 
 /** undici would report only "Invalid URL". The value is not quoted, as it may hold a password. */
@@ -74,18 +61,17 @@ function checkProxyVariables(): void {
 
 export async function download(options: {
   url: string;
-  target: string;
   sha256: string;
   signal?: AbortSignal | undefined;
   /** How long the server or a proxy may stay silent. */
   idleTimeoutMs?: number;
   onProgress?: (bytes: number) => void;
-}): Promise<void> {
+}): Promise<Buffer> {
   const { idleTimeoutMs = defaultIdleTimeoutMs } = options;
+  const { url, headers } = requestFor(options.url);
   checkProxyVariables();
   // Loading undici takes a tenth of a second, which commands that download nothing should not pay.
   const { EnvHttpProxyAgent, interceptors, request } = await import('undici');
-  const temporary = `${options.target}.${randomUUID()}.part`;
   const agent = new EnvHttpProxyAgent({ connect: { timeout: connectTimeoutMs } });
   // undici's own time limits and signal do not apply while a request waits for a proxy's tunnel.
   let stopReason: string | undefined;
@@ -102,29 +88,38 @@ export async function download(options: {
     // undici throws an uncaught error if a connection ends while the response is paused. With room
     // for the whole file, it never is.
     const highWaterMark = 2 * downloadBytesMax;
-    const response = await request(options.url, { dispatcher, highWaterMark });
+    const response = await request(url, { dispatcher, headers, highWaterMark });
     if (response.statusCode !== 200) {
       await response.body.dump();
       throw downloadError(options.url, `the server answered ${response.statusCode}`);
     }
-    const { stream, sha256, bytes } = createHashingStream(options.url, (received) => {
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    for await (const chunk of response.body as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      if (bytes > downloadBytesMax)
+        throw downloadError(
+          options.url,
+          `more than ${downloadBytesMax} bytes; that is not the expected file`,
+        );
+      chunks.push(chunk);
       idleTimer.refresh();
-      options.onProgress?.(received);
-    });
-    await pipeline(response.body, stream, createWriteStream(temporary, { flags: 'wx' }));
-    const actual = sha256();
-    const expectedBytes = Number(response.headers['content-length'] ?? bytes());
-    if (bytes() < expectedBytes)
-      throw downloadError(options.url, `cut short at ${bytes()} of ${expectedBytes} bytes`);
-    if (actual !== options.sha256) throw checksumError(options.url, options.sha256, actual);
-    await rename(temporary, options.target);
+      options.onProgress?.(bytes);
+    }
+    const expectedBytes = Number(response.headers['content-length'] ?? bytes);
+    if (bytes < expectedBytes)
+      throw downloadError(options.url, `cut short at ${bytes} of ${expectedBytes} bytes`);
+    const file = Buffer.concat(chunks);
+    const actual = createHash('sha256').update(file).digest('hex');
+    if (actual !== options.sha256)
+      throw checksumError(withoutLogin(options.url), options.sha256, actual);
+    return file;
   } catch (error) {
     if (error instanceof EnvironmentError) throw error;
     throw downloadError(options.url, stopReason ?? reasonOf(error), error);
   } finally {
     clearTimeout(idleTimer);
     options.signal?.removeEventListener('abort', onAbort);
-    await rm(temporary, { force: true });
     await agent.destroy();
   }
 }

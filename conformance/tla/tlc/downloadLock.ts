@@ -2,16 +2,16 @@
 
 import { setTimeout } from 'node:timers/promises';
 
-/** The holder renews its lock, so only that of a killed process expires. */
-const lockStaleMs = 30_000;
 const pollIntervalMs = 200;
 /** Enough for a JRE at 30 kB/s. */
 const waitMsMax = 30 * 60_000;
 
 interface LockOptions {
   readonly signal?: AbortSignal | undefined;
+  /** The holder renews its lock within this time, so that of a killed process expires after it. */
+  readonly staleMs: number;
   /** Called once if the lock is taken. */
-  readonly onWait?: () => void;
+  readonly onWait: () => void;
 }
 
 /** The lock lies beside the folder, so only the folder's parent must exist. */
@@ -31,20 +31,20 @@ export async function withDownloadLock<T>(
 
 async function acquire(
   folder: string,
-  { signal, onWait }: LockOptions,
+  { signal, staleMs, onWait }: LockOptions,
 ): Promise<() => Promise<void>> {
   // Imported lazily, because the module installs signal handlers on load, which would terminate a
   // server that imports the toolkit.
   const { lock } = await import('proper-lockfile');
   // A suspended process may lose its lock. It need not crash, as the cache is checked before use.
-  const settings = { stale: lockStaleMs, realpath: false, onCompromised: (): void => undefined };
+  const settings = { stale: staleMs, realpath: false, onCompromised: (): void => undefined };
   for (let waitedMs = 0; ; waitedMs += pollIntervalMs) {
     try {
       return await lock(folder, settings);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ELOCKED' || waitedMs >= waitMsMax) throw error;
     }
-    if (waitedMs === 0) onWait?.();
+    if (waitedMs === 0) onWait();
     await setTimeout(pollIntervalMs, undefined, { signal });
   }
 }

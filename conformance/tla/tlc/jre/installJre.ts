@@ -6,7 +6,7 @@
 //   used, and the next one removes it.
 
 import { execFile } from 'node:child_process';
-import { mkdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { isTrustedFile } from '../../../base/cache/cache.ts';
@@ -16,6 +16,7 @@ import { registerForCleanup } from '../children.ts';
 import { download } from '../download.ts';
 import { withDownloadLock } from '../downloadLock.ts';
 import { cleanEnvironment } from '../jvm.ts';
+import { withoutLogin } from '../withoutLogin.ts';
 import { findCachedJre, writeJreManifest } from './cachedJre.ts';
 import { jreVersion, type JrePin } from './jrePin.ts';
 
@@ -25,6 +26,8 @@ interface InstallOptions {
 }
 
 const idleTimeoutMs = 10_000;
+/** Long enough for a busy machine, since whoever takes the lock removes the holder's folder. */
+const lockStaleMs = 30_000;
 const startTimeoutMs = 60_000;
 const progressIntervalMs = 5_000;
 /** One command asks for Java many times, and should wait for a dead server only once. */
@@ -40,7 +43,7 @@ export async function installJre(pin: JrePin, options: InstallOptions): Promise<
   const key = JSON.stringify(pin);
   const onWait = (): void => onNotice('Waiting for another download of Java.');
   makeFolder(dirname(folder));
-  await withDownloadLock(folder, { signal, onWait }, async () => {
+  await withDownloadLock(folder, { signal, staleMs: lockStaleMs, onWait }, async () => {
     if ((await findCachedJre(folder)) !== undefined) return;
     if (lastFailure?.key === key && performance.now() - lastFailure.atMs < retryAfterMs)
       throw lastFailure.error;
@@ -72,15 +75,12 @@ async function downloadAndExtract(
   onNotice(
     `No usable Java was found. Downloading the Temurin JRE ${jreVersion} (about 50 MB) to ${folder}. Set BISIM_JRE=off to decline.`,
   );
-  const target = join(folder, 'archive');
   const onProgress = progressReporter(onNotice);
-  await download({ url, target, sha256, signal, idleTimeoutMs, onProgress });
-  const archive = await readFile(target);
-  await rm(target);
+  const archive = await download({ url, sha256, signal, idleTimeoutMs, onProgress });
   const sizes = await extractArchive(archive, folder, signal);
   // The depth varies: on macOS, the JRE lies in Contents/Home.
   const executable = [...sizes.keys()].find((name) => /(^|\/)bin\/java(\.exe)?$/.test(name));
-  if (executable === undefined) throw new Error(`${url} contains no bin/java`);
+  if (executable === undefined) throw new Error(`${withoutLogin(url)} contains no bin/java`);
   await requireStarts(join(folder, executable), signal);
   await writeJreManifest(folder, { executable, files: [...sizes] });
 }

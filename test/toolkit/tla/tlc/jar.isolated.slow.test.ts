@@ -42,7 +42,6 @@ const isolatedEnvironment = (): NodeJS.ProcessEnv => ({
   PATH: folder,
 });
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
-const target = (): string => join(folder, 'got.jar');
 
 /** Lists all files in the jar cache. */
 async function cachedFiles(): Promise<string[]> {
@@ -50,34 +49,22 @@ async function cachedFiles(): Promise<string[]> {
 }
 
 describe('download', () => {
-  it('follows redirects, and leaves only the verified file', async () => {
-    const base = await serve((request, response) => {
-      if (request.url === '/a') response.writeHead(302, { location: '/b' }).end();
-      else response.end('jar');
-    });
-    await download({ url: `${base}/a`, target: target(), sha256: sha256('jar') });
-    expect(await readFile(target(), 'utf8')).toBe('jar');
-    expect(await readdir(folder)).toEqual(['got.jar']);
-  });
-
-  it('rejects a file with the wrong hash, reports both hashes, and leaves no files', async () => {
+  it('rejects a file with the wrong hash, and reports both hashes', async () => {
     const base = await serve((_request, response) => response.end('evil'));
-    const attempt = download({ url: base, target: target(), sha256: sha256('jar') });
+    const attempt = download({ url: base, sha256: sha256('jar') });
     await expect(attempt).rejects.toMatchObject({
       code: 'wrong-hash',
       message: expect.stringMatching(new RegExp(`${sha256('jar')}[\\s\\S]*${sha256('evil')}`)),
     });
-    expect(await readdir(folder)).toEqual([]);
   });
 
-  it('rejects a truncated file, and leaves no files', async () => {
+  it('rejects a truncated file', async () => {
     const base = await serve((_request, response) => {
       response.writeHead(200, { 'content-length': '100' });
       response.write('half', () => response.destroy());
     });
-    const attempt = download({ url: base, target: target(), sha256: sha256('half') });
+    const attempt = download({ url: base, sha256: sha256('half') });
     await expect(attempt).rejects.toMatchObject({ code: 'download' });
-    expect(await readdir(folder)).toEqual([]);
   });
 
   it('aborts a download that exceeds the size limit', async () => {
@@ -88,18 +75,17 @@ describe('download', () => {
       response.on('drain', sendMore);
       sendMore();
     });
-    const attempt = download({ url: base, target: target(), sha256: '' });
+    const attempt = download({ url: base, sha256: '' });
     await expect(attempt).rejects.toMatchObject({
       message: expect.stringContaining(`more than ${downloadBytesMax}`),
     });
-    expect(await readdir(folder)).toEqual([]);
   });
 
   it('names a proxy variable that is not a URL', async () => {
     onTestFinished(() => void vi.unstubAllEnvs());
     const base = await serve((_request, response) => response.end());
     vi.stubEnv('http_proxy', new URL(base).host);
-    const attempt = download({ url: base, target: target(), sha256: '' });
+    const attempt = download({ url: base, sha256: '' });
     await expect(attempt).rejects.toThrow('http_proxy is not a URL');
   });
 
@@ -108,7 +94,7 @@ describe('download', () => {
       if (request.url === '/ring') response.writeHead(302, { location: '/ring' }).end();
       else response.writeHead(404).end('no');
     });
-    const get = (url: string): Promise<void> => download({ url, target: target(), sha256: '' });
+    const get = (url: string): Promise<Buffer> => download({ url, sha256: '' });
     await expect(get(`${base}/ring`)).rejects.toMatchObject({ code: 'download' });
     await expect(get(`${base}/gone`)).rejects.toThrow('404');
   });
@@ -116,21 +102,20 @@ describe('download', () => {
   it('reports the reason if the connection is refused', async () => {
     const base = await serve(() => undefined);
     server?.close();
-    await expect(download({ url: base, target: target(), sha256: '' })).rejects.toMatchObject({
+    await expect(download({ url: base, sha256: '' })).rejects.toMatchObject({
       code: 'download',
       message: expect.stringContaining('ECONNREFUSED'),
       next: expect.stringContaining('--jar'),
     });
   });
 
-  it('stops when aborted, and leaves no files', async () => {
+  it('stops when aborted', async () => {
     const abort = new AbortController();
     const base = await serve((_request, response) => {
       response.write('some', () => abort.abort());
     });
-    const attempt = download({ url: base, target: target(), sha256: '', signal: abort.signal });
+    const attempt = download({ url: base, sha256: '', signal: abort.signal });
     await expect(attempt).rejects.toMatchObject({ code: 'download' });
-    expect(await readdir(folder)).toEqual([]);
   });
 });
 

@@ -143,9 +143,8 @@ it('declines the JRE in all other tests', () => {
 
 describe('download', () => {
   async function expectTimeout(url: string): Promise<void> {
-    const attempt = download({ url, target: at('cache/file'), sha256: '', idleTimeoutMs: 200 });
+    const attempt = download({ url, sha256: '', idleTimeoutMs: 200 });
     await expect(attempt).rejects.toThrow('no answer');
-    expect(cached()).toEqual([]);
   }
 
   it.each<[string, RequestListener]>([
