@@ -21,7 +21,7 @@ interface BackupFlags {
 
 export const backupCommand = buildCommand<BackupFlags, [], CommandContext>({
   docs: {
-    brief: 'Back up a stopped region, including its archive',
+    brief: 'Back up a stopped region, including its archive and exports',
     fullDescription:
       'Copies the data of every node whose folder is next to region.json. If the region spans ' +
       'several machines, stop all nodes, run this on each machine, and merge the backups into ' +

@@ -7,6 +7,9 @@ export const bucketsIn = (store: ObjectStore): Buckets =>
     put: (path, bytes) => store.put(`buckets/${path}`, bytes),
     read: async (path, from, length) =>
       (await store.get(`buckets/${path}`))?.subarray(from, from + length) ?? new Uint8Array(),
+    folders: async () => [
+      ...new Set((await store.list('buckets/')).map((name) => name.split('/')[1]!)),
+    ],
     async *list(bucket, prefix) {
       const folder = `buckets/${bucket}/`;
       for (const name of await store.list(folder + prefix))

@@ -1,5 +1,5 @@
 /**
- * Backs up a stopped region: the data of all its nodes, and its whole archive.
+ * Backs up a stopped region: the data of all its nodes, and its whole archive with the buckets.
  *
  * Invariant: No node runs during the copy. Copies taken at different times would be inconsistent,
  * because one node may have discarded data that another relies on.
@@ -16,6 +16,7 @@ import { archiveStore } from '../node/archiving/archiveStore.ts';
 import { BadConfig, readRegion } from '../region/regionConfig.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { archivedNames, copyObject } from './archiveCopy.ts';
+import { backUpBuckets } from './bucketsPart.ts';
 import { BackupDamaged, copyFiles, listFilesRecursively, regionFile, writePart } from './parts.ts';
 import type { CopiedFile } from './parts.ts';
 
@@ -155,6 +156,7 @@ async function copyRegion(
     await writePart(backup, id, { config: configDigest, files });
   }
   if (region.archive === undefined) return;
+  await backUpBuckets(region.archive, backup, configDigest);
   const store = await archiveStore(region.archive);
   try {
     const to = directoryStore(join(backup, archivePart));

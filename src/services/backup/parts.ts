@@ -1,14 +1,14 @@
 /**
- * One part of a backup: the files of one node or of the archive, with a manifest beside them.
+ * One part of a backup: the files of one node, of the archive or of its buckets, with a manifest
+ * beside them.
  *
  * Invariants:
  * - The manifest is written only after all files that it lists are durable.
  * - A file that changed since the backup is detected before it is used.
  */
 import { createHash } from 'node:crypto';
-import { constants } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { FileKind } from '../../storage/fileFormat.ts';
 import { openJson, sealJson } from '../../storage/sealedJson.ts';
@@ -41,37 +41,24 @@ export class BackupDamaged extends Error {
 
 const chunkBytes = 1 << 20;
 
-async function writeAll(to: FileHandle, bytes: Buffer): Promise<void> {
-  for (let offset = 0; offset < bytes.length;)
-    offset += (await to.write(bytes, offset)).bytesWritten;
-}
+/** Reads the file of this name. */
+type ReadChunks = (name: string) => AsyncIterable<Uint8Array>;
 
-/**
- * Copies a file into an existing folder and syncs its contents. The caller must sync the folder.
- */
-async function copyFile(from: string, to: string): Promise<Omit<CopiedFile, 'name'>> {
-  const source = await open(from, constants.O_RDONLY);
+/** Writes a file in an existing folder and syncs its contents. The caller must sync the folder. */
+async function writeCopy(folder: string, name: string, read: ReadChunks): Promise<CopiedFile> {
+  const target = await open(join(folder, name), 'wx', 0o600);
   try {
-    const target = await open(to, 'wx', 0o600);
-    try {
-      const hash = createHash('sha256');
-      const chunk = Buffer.alloc(chunkBytes);
-      let bytes = 0;
-      for (;;) {
-        const { bytesRead } = await source.read(chunk, 0, chunkBytes);
-        if (bytesRead === 0) break;
-        const chunkRead = chunk.subarray(0, bytesRead);
-        hash.update(chunkRead);
-        await writeAll(target, chunkRead);
-        bytes += bytesRead;
-      }
-      await target.sync();
-      return { bytes, sha256: hash.digest('hex') };
-    } finally {
-      await target.close();
+    const hash = createHash('sha256');
+    let bytes = 0;
+    for await (const chunk of read(name)) {
+      hash.update(chunk);
+      await target.appendFile(chunk);
+      bytes += chunk.length;
     }
+    await target.sync();
+    return { name, bytes, sha256: hash.digest('hex') };
   } finally {
-    await source.close();
+    await target.close();
   }
 }
 
@@ -83,10 +70,20 @@ export async function listFilesRecursively(folder: string): Promise<string[]> {
 }
 
 /** Copies the named files from one folder to another, and syncs the folders too. */
-export async function copyFiles(
+export const copyFiles = (
   from: string,
   to: string,
   names: readonly string[],
+): Promise<CopiedFile[]> =>
+  writeCopies(to, names, (name) =>
+    createReadStream(join(from, name), { highWaterMark: chunkBytes }),
+  );
+
+/** Like `copyFiles`, from any source. */
+export async function writeCopies(
+  to: string,
+  names: readonly string[],
+  read: ReadChunks,
 ): Promise<CopiedFile[]> {
   const copied: CopiedFile[] = [];
   await makeFolder(to);
@@ -96,7 +93,7 @@ export async function copyFiles(
     if (!folders.has(folder)) await makeFolder(folder);
     for (let ancestor = folder; !folders.has(ancestor); ancestor = dirname(ancestor))
       folders.add(ancestor);
-    copied.push({ name, ...(await copyFile(join(from, name), join(to, name))) });
+    copied.push(await writeCopy(to, name, read));
   }
   for (const folder of folders) await (await realDisk(folder)).syncFolder();
   return copied;

@@ -1,6 +1,6 @@
 /**
  * Recreates a region from a backup, which has one part (a folder and its manifest) for each node
- * and one for the archive.
+ * and one each for the archive and its buckets.
  *
  * Invariants:
  * - Either every file matches the backup's checksums, or nothing is created.
@@ -20,6 +20,7 @@ import type { ArchiveConfig, GroupConfig, RegionConfig } from '../region/regionC
 import { copyObject } from './archiveCopy.ts';
 import { archivePart, digestOf, fillEmptyFolder } from './backup.ts';
 import type { BackupResult, BackupFolders } from './backup.ts';
+import { bucketsPart, restoreBuckets } from './bucketsPart.ts';
 import { BackupDamaged, copyPart, manifestName, readPart, regionFile } from './parts.ts';
 import type { PartManifest } from './parts.ts';
 import { replaceLeavingMembers } from './leavingMembers.ts';
@@ -28,7 +29,7 @@ export async function restore({ data, backup }: BackupFolders): Promise<BackupRe
   const region = await readRegion(regionFile(backup));
   const config = await readFile(regionFile(backup));
   const parts = new Map<string, PartManifest>();
-  for (const name of [...region.nodes.map(({ id }) => id), archivePart]) {
+  for (const name of [...region.nodes.map(({ id }) => id), archivePart, bucketsPart]) {
     const part = await readPart(backup, name);
     if (part === undefined) continue;
     if (part.config !== digestOf(config.toString())) {
@@ -76,7 +77,7 @@ async function writeRegion(
 ): Promise<void> {
   const history = newHistoryId();
   for (const [name, part] of parts) {
-    if (name === archivePart) continue;
+    if (name === archivePart || name === bucketsPart) continue;
     await copyPart(backup, name, part, join(data, name));
     const disk = await realDisk(join(data, name));
     const identity = await readIdentity(disk);
@@ -89,10 +90,11 @@ async function writeRegion(
   ) as RegionConfig;
   const archive = sourceArchive && newArchiveLocation(sourceArchive, history);
   if (archive !== undefined) {
-    const isFolder = archive.kind === 'directory';
-    const store = await archiveStore(
-      isFolder ? { ...archive, path: join(data, archive.path) } : archive,
-    );
+    const location =
+      archive.kind === 'directory' ? { ...archive, path: join(data, archive.path) } : archive;
+    const buckets = parts.get(bucketsPart);
+    if (buckets !== undefined) await restoreBuckets(backup, buckets, location);
+    const store = await archiveStore(location);
     const from = directoryStore(join(backup, archivePart));
     try {
       for (const { name, sha256 } of parts.get(archivePart)!.files) {

@@ -22,6 +22,8 @@ export interface BucketFiles {
   read(path: string, from: number, length: number): Promise<Uint8Array>;
   /** Yields the files of a bucket whose keys start with `prefix`, in any order. */
   list(bucket: string, prefix: string): AsyncIterable<BucketFile>;
+  /** The names in `bucketsFolder` that may be buckets. */
+  folders(): Promise<readonly string[]>;
   close?(): void;
 }
 
@@ -104,6 +106,17 @@ export class Buckets {
           `s3://${path} has over ${filesMax} files`,
         );
     return found.sort((a, b) => (a.key < b.key ? -1 : 1));
+  }
+
+  /** Yields every file of every bucket. */
+  async *listAll(): AsyncGenerator<BucketFile & { readonly bucket: string }> {
+    for (const bucket of await this.#files.folders()) {
+      if (bucketNameProblem(bucket) !== undefined) continue;
+      for await (const file of this.#files.list(bucket, '')) {
+        validatedPath(bucket, file.key);
+        yield { ...file, bucket };
+      }
+    }
   }
 
   async *read(bucket: string, { key, bytes }: BucketFile): AsyncGenerator<Uint8Array> {

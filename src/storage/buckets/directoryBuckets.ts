@@ -5,7 +5,7 @@
  * Invariant: Symbolic links inside a bucket are never followed, although the bucket itself may be
  * one.
  */
-import { lstat, open, opendir } from 'node:fs/promises';
+import { lstat, open, opendir, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { realDisk } from '../../platform/disk.ts';
 import { directoryQueue } from '../archive/directoryQueue.ts';
@@ -100,6 +100,10 @@ export function directoryBuckets(directory: string): BucketFiles {
         .catch((error: unknown) => {
           throw toBucketError(error, path);
         }),
+    async folders() {
+      const entries = await readdir(root, { withFileTypes: true }).catch(ignoreMissing);
+      return (entries ?? []).filter((entry) => !entry.isFile()).map(({ name }) => name);
+    },
     async *list(bucket, prefix) {
       const files = listFiles(join(root, bucket), { folder: '', prefix });
       const next = (): Promise<IteratorResult<BucketFile>> =>

@@ -8,7 +8,7 @@ import { GetObjectCommand, ListObjectsV2Command } from '@aws-sdk/client-s3';
 import { createS3Client, createRequestRunner, putCommand } from '../archive/s3Store.ts';
 import type { S3StoreOptions } from '../archive/s3Store.ts';
 import { PermanentBucketError, bucketsFolder } from './buckets.ts';
-import type { BucketFiles } from './buckets.ts';
+import type { BucketFile, BucketFiles } from './buckets.ts';
 
 const permanentErrorNames = ['AccessDenied', 'KeyTooLongError', 'InvalidObjectState'];
 
@@ -29,6 +29,20 @@ export function s3Buckets(options: S3StoreOptions): BucketFiles {
   const root = `${options.prefix}${bucketsFolder}/`;
   const client = createS3Client(options);
   const { runRequest, close } = createRequestRunner(options);
+  async function* listUnder(folder: string, prefix: string): AsyncGenerator<BucketFile> {
+    const path = folder + prefix;
+    let ContinuationToken: string | undefined;
+    do {
+      const Prefix = root + path;
+      const list = new ListObjectsV2Command({ Bucket, Prefix, MaxKeys, ContinuationToken });
+      const page = await runRequest(`listing ${path}`, (sendOptions) =>
+        client.send(list, sendOptions),
+      ).catch((error: Error) => throwBucketError(error, path));
+      for (const { Key = '/', Size = 0 } of page.Contents ?? [])
+        if (!Key.endsWith('/')) yield { key: Key.slice(root.length + folder.length), bytes: Size };
+      ContinuationToken = page.NextContinuationToken;
+    } while (ContinuationToken !== undefined);
+  }
   return {
     async put(path, bytes) {
       const put = putCommand(Bucket, root + path, bytes);
@@ -44,19 +58,11 @@ export function s3Buckets(options: S3StoreOptions): BucketFiles {
         return (await response?.Body?.transformToByteArray()) ?? new Uint8Array();
       }).catch((error: Error) => throwBucketError(error, path));
     },
-    async *list(bucket, prefix) {
-      const [folder, path] = [`${root}${bucket}/`, `${bucket}/${prefix}`];
-      let ContinuationToken: string | undefined;
-      do {
-        const Prefix = root + path;
-        const list = new ListObjectsV2Command({ Bucket, Prefix, MaxKeys, ContinuationToken });
-        const page = await runRequest(`listing ${path}`, (sendOptions) =>
-          client.send(list, sendOptions),
-        ).catch((error: Error) => throwBucketError(error, path));
-        for (const { Key = '/', Size = 0 } of page.Contents ?? [])
-          if (!Key.endsWith('/')) yield { key: Key.slice(folder.length), bytes: Size };
-        ContinuationToken = page.NextContinuationToken;
-      } while (ContinuationToken !== undefined);
+    list: (bucket, prefix) => listUnder(`${bucket}/`, prefix),
+    async folders() {
+      const names = new Set<string>();
+      for await (const { key } of listUnder('', '')) names.add(key.split('/')[0]!);
+      return [...names];
     },
     close() {
       close();

@@ -50,6 +50,13 @@ describe.each(['directory', 's3'] as const)('buckets backed by %s', (kind) => {
     expect(await backends[kind].list('none', '')).toEqual([]);
   });
 
+  it('lists the files of all buckets', async () => {
+    for (const bucket of ['aaa', 'bbb']) await backends[kind].put(bucket, 'x/y', Buffer.from('z'));
+    const paths: string[] = [];
+    for await (const { bucket, key } of backends[kind].listAll()) paths.push(`${bucket}/${key}`);
+    expect(paths).toEqual(expect.arrayContaining(['aaa/x/y', 'bbb/x/y']));
+  });
+
   it('reads a long file in chunks, and reports a file that has changed', async () => {
     const bytes = Buffer.alloc((4 << 20) + 5, 'abcdefg');
     await backends[kind].put('long', 'file', bytes);
