@@ -4,6 +4,8 @@
  * Invariant: all API errors are constructed here, so that the same fault is always reported in the
  * same way.
  */
+import type { Refusal } from '../services/region/foreignRequests.ts';
+
 export type Json = Readonly<Record<string, unknown>>;
 
 /** The result of an operation for which DynamoDB sends no body, not even `{}`. Compared by identity. */
@@ -287,6 +289,15 @@ export const unknownClient = (): ApiError =>
 
 const accessDeniedError = (message: string): ApiError =>
   new ApiError(`${serviceNamespace}AccessDeniedException`, message, { messageField: 'Message' });
+
+/** The request's `Origin` or `Host` may be that of another website. */
+export function foreignRequest({ header, message }: Refusal): ApiError {
+  const remedy = `Start it with --allow-${header.toLowerCase()} (allow${header}s in code) to permit that`;
+  return new ApiError(`${serviceNamespace}AccessDeniedException`, `${message}. ${remedy}`, {
+    messageField: 'Message',
+    status: 403,
+  });
+}
 
 /** The client's access key does not permit this operation on this table. */
 export const accessDenied = (operation: string, table: string): ApiError =>

@@ -14,6 +14,8 @@ import {
   clientSetupLine,
   loopback,
 } from '../services/region/endpointAccess.ts';
+import { parseAllowed } from '../services/region/foreignRequests.ts';
+import type { Allowed } from '../services/region/foreignRequests.ts';
 import { checkEndpointPortFree } from '../services/region/portCheck.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
@@ -31,6 +33,7 @@ const mainScript = fileURLToPath(new URL('../main.js', import.meta.url));
 interface StartContext {
   readonly folder: string;
   readonly globalTableFlags: ReturnType<typeof validateDevRegions>;
+  readonly allowed: Allowed;
   readonly signal: AbortSignal;
   readonly onClose: OnClose;
 }
@@ -55,7 +58,9 @@ async function startProcesses(flags: DevFlags, context: StartContext): Promise<R
     signal: context.signal,
     held: shouldCheckSpec,
     ...(record !== undefined && { record: resolve(record) }),
-    ...(port !== undefined && { endpoint: { port, auth, throttle, ...context.globalTableFlags } }),
+    ...(port !== undefined && {
+      endpoint: { port, auth, throttle, allowed: context.allowed, ...context.globalTableFlags },
+    }),
     program: [process.execPath, ...process.execArgv, mainScript],
   });
   context.onClose(() => devRegion.close());
@@ -85,7 +90,7 @@ async function startInProcess(flags: DevFlags, context: StartContext): Promise<R
       acceptSse: true,
       ...context.globalTableFlags,
     },
-    loadEndpointAccess({ host: loopback, auth }),
+    { ...loadEndpointAccess({ host: loopback, auth }), allowed: context.allowed },
     createLogger('endpoint'),
   );
   context.onClose(() => endpoint.close());
@@ -96,6 +101,7 @@ export async function runCluster(flags: DevFlags, shutdown: Promise<void>): Prom
   const { data, port } = flags;
   if (flags.canaries && port === undefined) throw new BadConfig('--canaries requires --port.');
   const globalTableFlags = validateDevRegions(flags);
+  const allowed = parseAllowed(flags.allowOrigin, flags.allowHost);
   const abortController = new AbortController();
   const aborted = shutdown.then(() => abortController.abort());
   const folder = data ?? (await mkdtemp(join(tmpdir(), 'triad-')));
@@ -105,6 +111,7 @@ export async function runCluster(flags: DevFlags, shutdown: Promise<void>): Prom
       const region = await start(flags, {
         folder,
         globalTableFlags,
+        allowed,
         signal: abortController.signal,
         onClose,
       });

@@ -6,6 +6,8 @@ import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { controlPort } from '../services/local/devLayout.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
+import { allowFlags } from './allowFlags.ts';
+import type { AllowFlags } from './allowFlags.ts';
 import {
   waitForShutdown,
   specCheckFlagHelp,
@@ -21,7 +23,7 @@ import type { RegionsFlags } from './regionsFlags.ts';
 
 const groupsMax = 10_000;
 
-export interface DevFlags extends RegionsFlags {
+export interface DevFlags extends AllowFlags, RegionsFlags {
   readonly data?: string;
   readonly inMemory: boolean;
   readonly groups: number;
@@ -137,6 +139,7 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
         brief: 'Permit a non-loopback --host, without authentication or encryption',
         default: false,
       },
+      ...allowFlags,
       auth: {
         kind: 'boolean',
         brief: 'Require requests to be signed with access key "local" and secret "local"',

@@ -21,6 +21,8 @@ export async function runTestMode(flags: DevFlags, shutdown: Promise<void>): Pro
     host,
     port,
     allowRemote,
+    allowOrigins: flags.allowOrigin,
+    allowHosts: flags.allowHost,
     stale: staleReadSeed,
     throttle,
     sharedDb,

@@ -21,6 +21,7 @@ import { Router } from '../services/router/router.ts';
 import { realClock, wallMs } from '../platform/clock.ts';
 import type { KeyRing } from '../platform/keys.ts';
 import { securedWire } from '../platform/wire.ts';
+import { allowFlags } from './allowFlags.ts';
 import {
   waitForShutdown,
   portMax,
@@ -104,7 +105,7 @@ export function startRegionEndpoint(
 
 async function startComponents(
   flags: ServeOptions,
-  { secrets: accessKeySecrets, certificate, usesControlPlaneKeys }: Access,
+  { secrets: accessKeySecrets, certificate, usesControlPlaneKeys, allowed }: Access,
   { log, onClose }: { readonly log: Logger; readonly onClose: OnClose },
 ): Promise<void> {
   const { config, host, port, throttle } = flags;
@@ -141,6 +142,7 @@ async function startComponents(
   const endpoint = await startEndpoint({
     host,
     port,
+    allowed,
     client,
     groups: groupCount,
     nowMs: wallMs,
@@ -245,6 +247,7 @@ export const endpointCommand = buildCommand<EndpointFlags, [], CommandContext>({
         brief: 'Address to listen on; a non-loopback address requires --certificate',
         default: loopback,
       },
+      ...allowFlags,
       auth: {
         kind: 'boolean',
         brief:

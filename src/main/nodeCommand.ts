@@ -10,8 +10,6 @@ import { tuneHeapGrowth } from './heapGrowth.ts';
 import { createLogger } from './logger.ts';
 import { createNodeTrace } from './nodeTrace.ts';
 
-const ownerOnlyUmask = 0o077;
-
 interface NodeFlags {
   readonly config: string;
   readonly node: string;
@@ -35,8 +33,6 @@ async function runNode({
 }: NodeFlags): Promise<void> {
   tuneHeapGrowth();
   const shutdown = waitForShutdown();
-  // Without this, the item store would create world-readable files.
-  process.umask(ownerOnlyUmask);
   const region = await readRegion(config);
   const folder = dirname(config);
   const log = createLogger(id);

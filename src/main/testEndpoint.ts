@@ -10,6 +10,7 @@ import { StaleReads } from '../api/testMode/staleReads.ts';
 import { TestMode } from '../api/testMode/testMode.ts';
 import { TestRegions } from '../api/testMode/testRegions.ts';
 import { startMemoryRegion } from '../services/local/memoryRegion.ts';
+import type { Allowed } from '../services/region/foreignRequests.ts';
 import { realClock, wallMs } from '../platform/clock.ts';
 import { startWithCleanup } from './startWithCleanup.ts';
 import type { OnClose } from './startWithCleanup.ts';
@@ -20,6 +21,7 @@ export { ScratchApi } from '../api/scratch/scratchApi.ts';
 interface Options {
   readonly host: string;
   readonly port: number;
+  readonly allowed: Allowed;
   /** The seed for stale reads, or undefined if reads are always up to date. */
   readonly stale: number | undefined;
   readonly throttle: boolean;
@@ -80,6 +82,7 @@ export async function startTestEndpoint(options: Options): Promise<RunningEndpoi
       ...firstDatabase,
       host: options.host,
       port: options.port,
+      allowed: options.allowed,
       testMode,
     });
   });

@@ -5,6 +5,7 @@
  */
 import { inspect } from 'node:util';
 import { endpointUrl, localKey, loopback } from '../services/region/endpointAccess.ts';
+import { parseAllowed } from '../services/region/foreignRequests.ts';
 import { checkEndpointPortFree } from '../services/region/portCheck.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 import { isLoopback } from '../services/region/regionKeys.ts';
@@ -19,6 +20,10 @@ export interface TestServerOptions {
   readonly host?: string | undefined;
   /** Permits a `host` that other machines can reach, without authentication or encryption. */
   readonly allowRemote?: boolean | undefined;
+  /** Origins of web pages that may use the server, besides those on loopback. */
+  readonly allowOrigins?: readonly string[] | undefined;
+  /** Host names under which the server answers, besides this machine's own. */
+  readonly allowHosts?: readonly string[] | undefined;
   /** A seed (a whole number) that makes eventually consistent reads and indexes reproducibly stale. */
   readonly stale?: number | undefined;
   /** Shows clients of all regions the same tables. Default: false, each region has its own. */
@@ -74,6 +79,7 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
     throttle = false,
     sharedDb = false,
   } = options;
+  const allowed = parseAllowed(options.allowOrigins, options.allowHosts);
   if (requestedPort !== 0) await checkEndpointPortFree({ host, port: requestedPort });
   const { startTestEndpoint } = await importBundle(
     'testEndpoint.js',
@@ -82,6 +88,7 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
   const { port, close } = await startTestEndpoint({
     host,
     port: requestedPort,
+    allowed,
     stale,
     throttle,
     sharedDb,

@@ -9,8 +9,10 @@ import { survey } from '../services/deployment/survey.ts';
 import type { EndpointAddress } from '../services/deployment/endpointAddress.ts';
 import { upgradePlan } from '../services/deployment/upgradePlan.ts';
 import { upgradeExitCodes, upgradeText } from '../services/deployment/upgradeText.ts';
+import { regionFile } from '../services/local/devLayout.ts';
 import { program } from '../services/region/formats.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
+import { checkPlainText } from '../services/region/regionKeys.ts';
 import { parseText, runReportingErrors } from './command.ts';
 import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
 import type { RegionFlags } from './locateRegion.ts';
@@ -31,6 +33,9 @@ async function checkUpgrade(flags: UpgradeFlags): Promise<void> {
   const { address, keys, folder, region: localConfig } = await locateRegion(flags);
   const region =
     localConfig ?? regionSchema.parse(await fetchFromControl(address, '/region', keys));
+  // Otherwise the operator would stop a process that this version then refuses to start.
+  if (keys === undefined && region.keys === undefined)
+    checkPlainText({ region, config: regionFile(folder ?? '.') });
   const surveyResult = await survey({ region, keys, folder, endpoints });
   const names = surveyResult.processes.map(({ name }) => name);
   if (next !== undefined && !names.includes(next))

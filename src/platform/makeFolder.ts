@@ -1,5 +1,5 @@
 /**
- * Creates a folder and its missing parents durably.
+ * Creates a folder and its missing parents durably, for their owner alone.
  *
  * Invariants:
  * - The call terminates even if the file system rejects new names with ENOENT. Node's recursive
@@ -8,6 +8,8 @@
  */
 import { mkdir, open, rmdir, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+
+export const privateFolderMode = 0o700;
 
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
 
@@ -28,7 +30,7 @@ export async function makeFolder(path: string): Promise<readonly string[]> {
   const created: string[] = [];
   for (const folder of missingFolders.toReversed()) {
     try {
-      await mkdir(folder);
+      await mkdir(folder, privateFolderMode);
       created.unshift(folder);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;

@@ -1,7 +1,8 @@
 /**
  * The HTTP server of the DynamoDB API.
  *
- * Invariant: a request that is too large, too slow or not signed never reaches an operation.
+ * Invariant: a request that is too large, too slow, not signed or from another website never
+ * reaches an operation.
  */
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
@@ -10,6 +11,8 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { keysHealth } from '../../services/region/certificateHealth.ts';
 import type { KeyRing } from '../../platform/keys.ts';
+import { nothingElse, refusalOf } from '../../services/region/foreignRequests.ts';
+import type { Allowed } from '../../services/region/foreignRequests.ts';
 import { program } from '../../services/region/formats.ts';
 import { reportTarget } from '../../services/availability/report.ts';
 import type { Client } from '../../services/requests/client.ts';
@@ -22,7 +25,13 @@ import { parseBody } from '../input/body.ts';
 import { isCostlyToParse, screenBody } from '../input/screenBody.ts';
 import { BodyReader, smallBytesMax } from './bodyReader.ts';
 import { EndpointMetrics } from './endpointMetrics.ts';
-import { ApiError, unavailable, unknownClient, unknownOperation } from '../errors.ts';
+import {
+  ApiError,
+  foreignRequest,
+  unavailable,
+  unknownClient,
+  unknownOperation,
+} from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { handleRegionCall } from '../global/callHandlers.ts';
 import {
@@ -71,6 +80,8 @@ export interface EndpointOptions {
   readonly host: string;
   /** 0 picks a free port. */
   readonly port: number;
+  /** Default: only the pages and names of this machine. */
+  readonly allowed?: Allowed;
   /** The client of the region's storage nodes. The caller must close it. */
   readonly client: Client;
   /** The number of shared replication groups in the region's config. */
@@ -314,6 +325,9 @@ class RequestHandler {
   }
 
   handleRequest(request: IncomingMessage, response: ServerResponse): void {
+    const { host, allowed = nothingElse } = this.#options;
+    const refusal = refusalOf(request, host, allowed);
+    if (refusal !== undefined) return this.#sendError(response, foreignRequest(refusal));
     if (request.method === 'GET') return this.#handleGet(request, response);
     setCorsHeaders(request, response);
     if (request.method === 'OPTIONS') return sendCorsPreflight(request, response);

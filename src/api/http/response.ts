@@ -54,13 +54,12 @@ export const sendHealthy = (response: ServerResponse, host: string): void =>
 export const sendMetrics = (response: ServerResponse, text: string): void =>
   void send(response, 200, { text, type: 'text/plain; version=0.0.4' });
 
-/** Responds to a CORS preflight request. Every origin is allowed. */
+/** Responds to a CORS preflight request. Call `setCorsHeaders` first. */
 export function sendCorsPreflight(request: IncomingMessage, response: ServerResponse): void {
   const { headers } = request;
   response.writeHead(200, {
     'x-amzn-requestid': newRequestId(),
     'content-length': 0,
-    'access-control-allow-origin': '*',
     'access-control-max-age': '172800',
     'access-control-allow-headers': headers['access-control-request-headers'] ?? '*',
     'access-control-allow-methods': headers['access-control-request-method'] ?? '*',
@@ -77,11 +76,11 @@ const exposedHeaders = [
   'Date',
 ].join(',');
 
-/**
- * Adds CORS headers if the request came from a browser script. Call before sending the response.
- */
+/** Lets a browser script read the response. Call only for a request whose origin is allowed. */
 export function setCorsHeaders(request: IncomingMessage, response: ServerResponse): void {
-  if (request.headers.origin === undefined) return;
-  response.setHeader('access-control-allow-origin', '*');
+  const { origin } = request.headers;
+  if (origin === undefined) return;
+  response.setHeader('access-control-allow-origin', origin);
+  response.setHeader('vary', 'origin');
   response.setHeader('access-control-expose-headers', exposedHeaders);
 }

@@ -18,6 +18,7 @@ import { roleVariable } from './roleVariable.ts';
 import { diskFailedCode } from '../node/disk/diskFailed.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import { makeFolder } from '../../platform/makeFolder.ts';
+import type { Allowed } from '../region/foreignRequests.ts';
 import { operatorKeys } from '../region/regionKeys.ts';
 import type { KeyRing } from '../../platform/keys.ts';
 import { checkEndpointPortFree } from '../region/portCheck.ts';
@@ -40,6 +41,7 @@ export interface DevRegionOptions extends DevLayoutOptions {
     readonly auth: boolean;
     /** Whether requests are limited to their table's capacity. */
     readonly throttle?: boolean;
+    readonly allowed?: Allowed;
     /** The path of the regions file for global tables, and this region's name in it. */
     readonly regions?: string;
     readonly region?: string;
@@ -265,12 +267,14 @@ function endpointRoles(
   configArgs: (role: string) => readonly string[],
 ): readonly (readonly [string, readonly string[]])[] {
   if (endpoint === undefined) return [];
-  const { port, auth, throttle = false, regions, region } = endpoint;
+  const { port, auth, throttle = false, allowed, regions, region } = endpoint;
   const flags = [
     auth ? '--auth' : '--no-auth',
     throttle ? '--throttle' : '--no-throttle',
     '--accept-sse',
   ];
+  for (const origin of allowed?.origins ?? []) flags.push('--allow-origin', origin);
+  for (const name of allowed?.hosts ?? []) flags.push('--allow-host', name);
   if (regions !== undefined) flags.push('--regions', regions);
   if (region !== undefined) flags.push('--region', region);
   return [

@@ -10,6 +10,8 @@ import { resolve } from 'node:path';
 import type { SecureContextOptions } from 'node:tls';
 import { clientKeyFile, createKeyLookup } from './clientKeys.ts';
 import type { ClientKeys } from './clientKeys.ts';
+import { parseAllowed } from './foreignRequests.ts';
+import type { Allowed } from './foreignRequests.ts';
 import { BadConfig } from './regionConfig.ts';
 import { isLoopback } from './regionKeys.ts';
 import { ReloadingFile } from '../../platform/reloadingFile.ts';
@@ -30,9 +32,12 @@ export interface AccessFlags {
   readonly authority?: boolean;
   readonly certificate?: string;
   readonly certificateKey?: string;
+  readonly allowOrigin?: readonly string[];
+  readonly allowHost?: readonly string[];
 }
 
 export interface Access {
+  readonly allowed: Allowed;
   /**
    * The access keys that the endpoint accepts. If this is undefined, and the keys do not come from
    * the control plane either, authentication is disabled.
@@ -109,7 +114,8 @@ function loadSecrets(
  */
 export const loadEndpointAccess = (flags: AccessFlags, warn?: Warn): Access => {
   const certificate = loadCertificate(flags, warn);
-  return { ...loadSecrets(flags, warn), ...(certificate && { certificate }) };
+  const allowed = parseAllowed(flags.allowOrigin, flags.allowHost);
+  return { allowed, ...loadSecrets(flags, warn), ...(certificate && { certificate }) };
 };
 
 const shellQuote = (text: string): string =>

@@ -2,7 +2,7 @@
  * The admin HTTP server of a process, which serves health, metrics and status to operators.
  *
  * Invariants: The server accepts only small JSON bodies, and only at paths that have a POST
- * handler. It listens only on the configured address.
+ * handler. It listens only on the configured address, and answers no other website.
  */
 import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server } from 'node:http';
@@ -12,6 +12,7 @@ import type { TLSSocket } from 'node:tls';
 import type { KeyRing } from '../../platform/keys.ts';
 import { peerIdentity, closeWhenUntrusted } from '../../platform/mutualTls.ts';
 import type { Address } from '../../platform/wire.ts';
+import { nothingElse, refusalOf } from './foreignRequests.ts';
 
 export interface Page {
   readonly type: 'application/json' | 'text/plain; version=0.0.4' | 'text/html; charset=utf-8';
@@ -120,6 +121,9 @@ export function startHttpServer(
       };
       response.writeHead(status, headers).end(body);
     };
+    const refusal = refusalOf(request, host, nothingElse);
+    if (refusal !== undefined)
+      return respond(403, jsonPage({ error: `${refusal.message}. Use ${host}:${port} directly.` }));
     const method = typeof handler === 'object' ? 'POST' : 'GET';
     if (request.method !== method) return respond(405, jsonPage({ error: `${method} only` }));
     if (handler === undefined) return respond(404, jsonPage({ error: 'no such page' }));

@@ -1,8 +1,8 @@
 /**
  * Loads the mTLS key files of a region's processes from a directory beside its config.
  *
- * Invariants: A new region that other machines can reach does not start without keys. An existing
- * region without keys still starts, but logs a warning.
+ * Invariant: A region that other machines can reach does not start without keys, unless it exists
+ * already and the operator has set `plainTextVariable`.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -61,17 +61,32 @@ export function loadProcessKeys(options: ProcessKeysOptions): KeyRing | undefine
     if (options.warn !== undefined) warnAboutKeyProblems(keys, options.warn);
     return keys;
   }
-  const [externalAddress] = externalAddresses(region);
-  const isKeyFileRequired = existsSync(keysFolder(config)) || region.keys !== undefined;
-  if (externalAddress === undefined && !isKeyFileRequired) return undefined;
-  const problem = isKeyFileRequired
-    ? `the region uses mTLS, but ${path} is missing`
-    : `${externalAddress} can be reached from other machines, and the region has no mTLS ` +
-      'certificates: anyone who can connect can read and write';
-  const hint = `Run \`triad keys --config ${config}\` and copy each machine's file to it.`;
-  if (isKeyFileRequired || options.isNew === true) throw new BadConfig(`${problem}. ${hint}`);
-  options.warn?.(`${problem}. ${hint}`);
+  if (existsSync(keysFolder(config)) || region.keys !== undefined)
+    throw new BadConfig(`the region uses mTLS, but ${path} is missing. ${keysHint(config)}`);
+  checkPlainText(options);
   return undefined;
+}
+
+/** This is no flag or config key, because the last release would refuse those after a rollback. */
+const plainTextVariable = 'TRIAD_ALLOW_PLAINTEXT';
+
+const keysHint = (config: string): string =>
+  `Run \`triad keys --config ${config}\` and copy each machine's file to it.`;
+
+/** Throws if a region may not run without keys. */
+export function checkPlainText(options: Omit<ProcessKeysOptions, 'role' | 'name'>): void {
+  const { region, config, isNew = false, warn } = options;
+  const [externalAddress] = externalAddresses(region);
+  if (externalAddress === undefined) return;
+  const problem =
+    `${externalAddress} can be reached from other machines, and the region has no mTLS ` +
+    `certificates: anyone who can connect can read and write. ${keysHint(config)}`;
+  if (isNew) throw new BadConfig(problem);
+  if (process.env[plainTextVariable] !== '1')
+    throw new BadConfig(
+      `${problem} To go on without them, set ${plainTextVariable}=1 for every triad process.`,
+    );
+  warn?.(problem);
 }
 
 /**

@@ -103,7 +103,10 @@ describe('an endpoint', () => {
     expect(await (await fetch(endpoint.url)).text()).toBe(`healthy: ${host} `);
     const preflight = await fetch(endpoint.url, {
       method: 'OPTIONS',
-      headers: { origin: 'http://page', 'access-control-request-headers': 'x-amz-target' },
+      headers: {
+        origin: 'http://localhost:3000',
+        'access-control-request-headers': 'x-amz-target',
+      },
     });
     expect([preflight.status, preflight.headers.get('access-control-allow-headers')]).toEqual([
       200,

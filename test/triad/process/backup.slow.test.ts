@@ -2,9 +2,18 @@
  * Backs up a region on disk, writes more data, and restores it. The restored region must
  * hold exactly the data from the time of the backup. subcommands.slow.test.ts backs up real processes.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { backUp } from '../../../src/services/backup/backup.ts';
@@ -19,6 +28,8 @@ import { isLong } from '../../tier.ts';
 const limitMs = 240_000;
 const groups = 2;
 const keys = Array.from({ length: isLong ? 200 : 20 }, (_, i) => `key ${i}`);
+
+const exportedFile = 'archive/buckets/files/AWSDynamoDB/1/data/a.json';
 
 let root: string;
 let data: string;
@@ -63,6 +74,8 @@ describe('a backup', () => {
         );
         expect(existsSync(backup)).toBe(false);
       });
+      mkdirSync(dirname(join(data, exportedFile)), { recursive: true });
+      writeFileSync(join(data, exportedFile), 'exported');
       const result = await backUp({ data, backup });
       expect(result).toEqual({ nodes: ['n1', 'n2', 'n3', 'l1'], missing: [] });
       await withRegion(data, (client) => putAll(client, 'after').then(() => undefined));
@@ -76,12 +89,23 @@ describe('a backup', () => {
     async () => {
       const restored = join(root, 'restored');
       await restore({ data: restored, backup });
+      // A later test expects a start to make this folder private again.
+      chmodSync(join(restored, 'n1/items'), 0o755);
       await withRegion(restored, async (client) => {
         expect(await getAll(client)).toEqual(keys.map(() => 'before'));
         await putAll(client, 'on');
         expect(await getAll(client)).toEqual(keys.map(() => 'on'));
       });
     },
+  );
+
+  it('restores the exported files', () => {
+    expect(readFileSync(join(root, 'restored', exportedFile), 'utf8')).toBe('exported');
+  });
+
+  it.each(['region', 'region/n1/items', 'backup', 'restored', 'restored/n1/items'])(
+    'leaves %s to its owner alone, whatever the umask',
+    (folder) => expect(statSync(join(root, folder)).mode & 0o777).toBe(0o700),
   );
 
   it('with a corrupted or missing file cannot be restored', { timeout: limitMs }, async () => {

@@ -10,7 +10,7 @@ import { copyFileSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { connect as connectPlainly } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { makeKeys } from '../../../../src/services/region/certificateAuthority.ts';
 import type { GeneratedKeys } from '../../../../src/services/region/certificateAuthority.ts';
 import { fetchPage } from '../../../../src/services/region/fetchPage.ts';
@@ -222,8 +222,11 @@ describe('a region that other machines can reach', () => {
     });
   };
 
-  it('cannot be created without keys, but an existing one starts with a warning', async () => {
+  it('does not start without keys, unless it exists and plain text is allowed', async () => {
     const advice = /10\.0\.0\.9:7400 can be reached.*Run `triad keys --config/;
+    expect(() => loadNodeKeys({})).toThrow('set TRIAD_ALLOW_PLAINTEXT=1');
+    vi.stubEnv('TRIAD_ALLOW_PLAINTEXT', '1');
+    onTestFinished(() => void vi.unstubAllEnvs());
     expect(() => loadNodeKeys({ isNew: true })).toThrow(advice);
     const warn = vi.fn();
     expect(loadNodeKeys({ warn })).toBeUndefined();
