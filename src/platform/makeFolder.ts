@@ -6,10 +6,10 @@
  *   mkdir loops forever in that case, for example on /proc.
  * - A created folder survives a power failure, and so do the files that are synced in it.
  */
-import { mkdir, open, rmdir, stat } from 'node:fs/promises';
+import { chmod, mkdir, open, rmdir, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 
-export const privateFolderMode = 0o700;
+const privateFolderMode = 0o700;
 
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
 
@@ -38,6 +38,11 @@ export async function makeFolder(path: string): Promise<readonly string[]> {
     await syncFolder(dirname(folder));
   }
   return created;
+}
+
+/** Closes an existing folder to other users, if its file system has modes and this user owns it. */
+export async function makePrivate(folder: string): Promise<void> {
+  await chmod(folder, privateFolderMode).catch(() => undefined);
 }
 
 /**

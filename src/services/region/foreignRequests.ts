@@ -8,7 +8,6 @@
  * Invariant: Every HTTP server of triad asks `refusalOf` before it handles a request.
  */
 import type { IncomingMessage } from 'node:http';
-import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { inspect } from 'node:util';
 import { BadConfig } from './regionConfig.ts';
@@ -27,6 +26,7 @@ export interface Refusal {
   readonly message: string;
 }
 
+const ipAddress = /^[\d.]+$|^[\da-f]*:[\da-f:.]+$/;
 /** No website can register these names. One of them is `host.docker.internal`. */
 const reservedName = /\.(localhost|internal)$/;
 /** The names of containers and services, such as `dynamodb` or `triad.test.svc.cluster.local`. */
@@ -47,7 +47,7 @@ function isExpectedHost(request: IncomingMessage, listenHost: string, allowed: A
   // A browser always sends `Host`, and refuses a certificate that is for another name.
   if (headers.host === undefined || 'encrypted' in socket) return true;
   const name = nameOf(headers.host);
-  if (isIP(name) !== 0 || reservedName.test(name)) return true;
+  if (ipAddress.test(name) || reservedName.test(name)) return true;
   if (['localhost', machineName, listenHost.toLowerCase(), ...allowed.hosts].includes(name))
     return true;
   // Other machines may know this one by any name. A browser's POST always has an `Origin`.

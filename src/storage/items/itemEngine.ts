@@ -4,11 +4,10 @@
  * Invariant: A folder that has a newer format or is in use by another process is rejected before
  * anything in it is modified.
  */
-import { chmod } from 'node:fs/promises';
 import { realDisk } from '../../platform/disk.ts';
 import type { Disk } from '../../platform/disk.ts';
 import { loadLevelDb } from '../../platform/levelDb.ts';
-import { privateFolderMode } from '../../platform/makeFolder.ts';
+import { makePrivate } from '../../platform/makeFolder.ts';
 import { hasPrefix, prefixBytes, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 import { ItemsDamaged } from './itemCodec.ts';
@@ -98,8 +97,8 @@ export async function diskEngine(disk: Disk, folder: string): Promise<Engine> {
   } catch (error) {
     throw toOpenError(folder, error as Error);
   }
-  // The files of an existing store may be readable by all. Some file systems have no modes.
-  await chmod(folder, privateFolderMode).catch(() => undefined);
+  // The files of an existing store may be readable by all.
+  await makePrivate(folder);
   if (!isInitialized) await writeFormat(disk, firstFormat);
   return level;
 }
