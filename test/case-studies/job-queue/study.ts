@@ -42,7 +42,7 @@ async function replay(
   const { replayBinding } = await importBuilt<typeof ReplayBinding>('ui/library/replayBinding.js');
   const path = queue === 'correct' ? 'correct.ts' : `races/${queue}.ts`;
   const bound = await bindingFiles({ path, from: import.meta.dirname });
-  return (await replayBinding(bound, { ...options, here: true, gaps: {} })).report;
+  return (await replayBinding({ ...bound, isInMemory: true }, { ...options, gaps: {} })).report;
 }
 
 const describe = ({ verdict, seed, reason, failures, warnings = [] }: ReplayReport): string =>

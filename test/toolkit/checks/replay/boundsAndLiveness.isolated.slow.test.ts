@@ -76,7 +76,7 @@ async function replay(
     [path]: `export const code = { name: 'code', spec: '${spec}.tla', model: '${spec}.cfg', ${fields} };`,
   });
   const bound = await bindingFiles({ path, from: project.root });
-  return (await replayBinding(bound, { here: true, steps: 100, ...options })).report;
+  return (await replayBinding({ ...bound, isInMemory: true }, { steps: 100, ...options })).report;
 }
 
 describe.skipIf(!hasJava).each([

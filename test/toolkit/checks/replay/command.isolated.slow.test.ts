@@ -83,7 +83,7 @@ afterAll(() => {
 });
 
 /**
- * Replays in this process, because starting the CLI takes longer than most runs. `here: true` also
+ * Replays in this process, because starting the CLI takes longer than most runs. `isInMemory` also
  * keeps the code in the current thread instead of a worker.
  */
 async function replayInProcess(
@@ -91,11 +91,13 @@ async function replayInProcess(
   options: ReplayBindingOptions = {},
 ): Promise<ReplayReport> {
   const boundFiles = await bindingFiles({ path, from: project.root });
-  const { report } = await replayBinding(boundFiles, {
-    from: project.root,
-    here: true,
-    ...options,
-  });
+  const { report } = await replayBinding(
+    { ...boundFiles, isInMemory: true },
+    {
+      from: project.root,
+      ...options,
+    },
+  );
   return replayReportSchema.parse(report);
 }
 
@@ -144,12 +146,14 @@ describe.skipIf(!hasJava)('bisim replay', () => {
       let paths = 0;
       for (const index of [0, 1, 2]) {
         const shard = { index, count: 3 };
-        const shardOutcome = await replayBinding(boundFiles, {
-          from: project.root,
-          here: true,
-          mode: 'tours',
-          shard,
-        });
+        const shardOutcome = await replayBinding(
+          { ...boundFiles, isInMemory: true },
+          {
+            from: project.root,
+            mode: 'tours',
+            shard,
+          },
+        );
         // The outcome has one flag per edge, which is 1 if this shard replayed the edge.
         shardOutcome.taken!.forEach((isCovered, edge) => isCovered === 1 && coveredEdges.add(edge));
         paths += shardOutcome.report.paths;

@@ -1,4 +1,5 @@
 /** Searches the schedules of code on `bisim/dynamodb`, without a spec. */
+import '../../asOwnProcess.ts';
 import { once } from 'node:events';
 import fs from 'node:fs/promises';
 import http from 'node:http';
@@ -275,18 +276,11 @@ describe("the code's own client", async () => {
   const put = async (): Promise<void> =>
     void (await db.put({ TableName: 'real', Item: { id: 1 } }));
 
-  it('cannot write before `tables.client`, or from a timer of the test', async () => {
-    const stopped = /write at .*dynamodb\.isolated.*:\d+ was stopped/;
+  it('cannot write before `tables.client`, or outside an instance', async () => {
     const start = (_constants: unknown, _initial: unknown, runtime: Runtime) =>
       put().then(() => tables.client(runtime));
-    await expect(replay({ start, actions: { Call: () => 1 } })).rejects.toThrow(stopped);
-    const calls: number[] = [];
-    const timer = setInterval(() => void (calls.splice(0).length > 0 && put()), 1);
-    onTestFinished(() => clearInterval(timer));
-    const actions = { Call: () => void calls.push(1) };
-    await expect(replay({ start: startOn(() => ({})), actions })).rejects.toThrow(stopped);
+    await expect(replay({ start, actions: { Call: () => 1 } })).rejects.toThrow('was stopped');
+    await expect(put()).rejects.toThrow('was stopped');
     expect(connections).toBe(0);
-    await put();
-    expect(connections).toBe(1);
   });
 });

@@ -1,4 +1,5 @@
 /** A flawed and a correct program for DynamoDB's batches, pages, conflicts, late requests and time. */
+import '../../asOwnProcess.ts';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

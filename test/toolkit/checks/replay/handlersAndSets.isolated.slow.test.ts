@@ -84,7 +84,8 @@ async function replay(
     [path]: `export const code = { name: 'code', spec: '${spec}.tla', model: '${cfg}.cfg', view: (s) => s, ${fields} };`,
   });
   const bound = await bindingFiles({ path, from: project.root });
-  return (await replayBinding(bound, { here: true, checker: 'engine', ...options })).report;
+  return (await replayBinding({ ...bound, isInMemory: true }, { checker: 'engine', ...options }))
+    .report;
 }
 
 describe.skipIf(!hasJava)('an action that only calls another', { timeout: 120_000 }, () => {

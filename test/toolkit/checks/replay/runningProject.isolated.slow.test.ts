@@ -4,8 +4,7 @@
  * first runs tours (paths that together cover every edge of the state graph), and then random
  * walks. A binding that `refines` its spec may implement only some of the spec's steps.
  *
- * The option `here: true` replays in the current thread instead of a worker, and a failure's
- * `repeat` is the command that reproduces it.
+ * A failure's `repeat` is the command that reproduces it.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -83,14 +82,13 @@ afterAll(() => {
   project.remove();
 });
 
-let variantCount = 0;
 async function replay(
   overrides: Partial<RunningBinding<Hall>>,
   options: ReplayBindingOptions = {},
 ): Promise<ReplayReport> {
   const binding = { ...seatsModel.binding, ...overrides } as RunningBinding<unknown>;
-  const variant = { ...seatsModel, binding, hash: `variant ${(variantCount += 1)}` };
-  return (await replayBinding(variant, { here: true, steps: 100, ...options })).report;
+  const variant = { ...seatsModel, binding, isInMemory: true as const };
+  return (await replayBinding(variant, { steps: 100, ...options })).report;
 }
 
 const withSeat = (Seat: (hall: Hall) => unknown): Partial<RunningBinding<Hall>> => ({
@@ -176,13 +174,13 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     { tags: 'full' },
     async () => {
       const lateBugBinding = await bindingFiles({ path: 'test/late.ts', from: project.root });
-      const tours = await replayBinding(lateBugBinding, { here: true, mode: 'tours' });
-      const { report } = await replayBinding(lateBugBinding, { here: true });
+      const tours = await replayBinding(lateBugBinding, { mode: 'tours' });
+      const { report } = await replayBinding(lateBugBinding);
       expect([tours.report.verdict, report.verdict]).toEqual(['ok', 'violation']);
       // Whichever strategy finds a sequential bug, it is reported as a path.
       expect(report.failures[0]).toMatchObject({ steps: 10 });
       expect(report.failures[0]).not.toHaveProperty('schedule');
-      const walks = await replayBinding(lateBugBinding, { here: true, mode: 'walk' });
+      const walks = await replayBinding(lateBugBinding, { mode: 'walk' });
       expect(walks.report.verdict).toBe('violation');
     },
   );

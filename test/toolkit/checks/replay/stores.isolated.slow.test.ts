@@ -1,4 +1,5 @@
 /** Runs the recipes of docs/bisim/reference/stores.md on their real stores, under the deterministic runtime. */
+import '../../asOwnProcess.ts';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
@@ -28,8 +29,8 @@ async function replay<S>(
   // Opening a store costs more than a test, so it is closed only after the last one.
   const open = { ...binding, close: () => undefined } as AnyRunningBinding;
   const bound = await boundModel(open, { path: join(folder, 'bisim.config.ts'), from: folder });
-  const settings = { here: true, mode: 'overlap', steps: 150, ...options } as const;
-  return (await replayBinding(bound, settings)).report;
+  const settings = { mode: 'overlap', steps: 150, ...options } as const;
+  return (await replayBinding({ ...bound, isInMemory: true }, settings)).report;
 }
 
 /** The events of the failing schedule, each with the text of its source line. */

@@ -1,4 +1,5 @@
 /** What a search and a saved failure demand of code whose binding does not say. */
+import '../../asOwnProcess.ts';
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
 import type { OverlapOptions } from 'bisim';
 import { scratchTables } from 'bisim/dynamodb';

@@ -86,6 +86,9 @@ function sourcesOf({ templates }: Variant): Map<string, string> {
   );
 }
 
+/** The part of a workflow that starts PostgreSQL. */
+const service = /^ {4}services:[^]*?POSTGRES_URL: .*\n(?= {4}steps:)/m;
+
 const toy = new ToyProject();
 const parent = mkdtempSync(join(tmpdir(), 'bisim-templates-'));
 afterAll(() => {
@@ -133,7 +136,9 @@ describe.each(Object.entries(variants))('init for %s', (_name, variant) => {
     ]);
     const actual = [...result.files].map(([path, text]) => [
       path,
-      path === 'package.json' ? text.replace(/bisim-.+\.tgz/, 'bisim.tgz') : text,
+      path === 'package.json'
+        ? text.replace(/bisim-.+\.tgz/, 'bisim.tgz')
+        : text.replace(service, ''),
     ]);
     expect(Object.fromEntries(actual)).toEqual(Object.fromEntries(expected));
   });
@@ -148,6 +153,8 @@ describe.each(Object.entries(variants))('init for %s', (_name, variant) => {
   });
 });
 
-it('names the packages that the PostgreSQL example needs', async () => {
-  expect((await runInit(variants['postgres']!)).next[0]).toMatch(/install .*pglite @types\/pg pg/);
+it('names the packages that the PostgreSQL example needs, and starts its server in CI', async () => {
+  const { files, next } = await runInit(variants['postgres']!);
+  expect(files.get('.github/workflows/conformance.yml')).toMatch(service);
+  expect(next[0]).toMatch(/install .*@types\/pg pg/);
 });

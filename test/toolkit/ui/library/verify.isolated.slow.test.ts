@@ -18,9 +18,8 @@ it("runs the user's code with the features of the caller's Node, and without a c
 }, 60_000);
 
 it.each([
-  ["from: '.', progress: process.stderr", 'boolean'],
+  ["from: '.', progress: process.stderr", 'undefined'],
   ['isolated: false', 'boolean'],
-  ["from: '.', progress: process.stderr, isolated: true", 'undefined'],
 ])(
   'with { %s }, finds that a global of the caller is %s',
   { tags: 'full', timeout: 60_000 },

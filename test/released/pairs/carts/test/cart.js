@@ -1,19 +1,7 @@
-import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
-import { assertOk, defineRunningBinding, replayBinding } from 'bisim';
-import { add, total } from '../src/cart.js';
-import { tables } from './support/tables.js';
+import { assertOk, replayBinding } from 'bisim';
 
 describe('a cart', () => {
   it('has the right total', async () => {
-    const races = defineRunningBinding({
-      name: 'carts',
-      stepMs: 60_000,
-      overlap: { caller: [], faults: 1, recovers: true },
-      async start(_constants, _initial, runtime) {
-        return DynamoDBDocument.from(await tables.client(runtime));
-      },
-      actions: { Add: (db) => add(db, 'c1', 'pot', 2_500), Total: (db) => total(db, 'c1') },
-    });
-    assertOk(await replayBinding(races, { steps: 300 }));
+    assertOk(await replayBinding('test/support/races.js', { steps: 300 }));
   });
 });

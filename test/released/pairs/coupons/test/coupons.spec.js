@@ -1,27 +1,6 @@
 import assert from 'node:assert/strict';
-import { assertOk, defineRunningBinding, replayBinding } from 'bisim';
-import { scratchDatabase } from 'bisim/postgres';
-import knex from 'knex';
-import { up } from '../migrations/001_coupons.js';
-import { normalize, redeem } from '../src/coupons.js';
-
-const connect = (pool) => knex({ client: 'pg', connectionPool: pool });
-const database = scratchDatabase({
-  url: process.env.POSTGRES_URL,
-  async schema(pool) {
-    const db = connect(pool);
-    await up(db);
-    await db('coupons').insert({ code: 'SPRING', remaining: 1 });
-  },
-});
-
-const races = defineRunningBinding({
-  name: 'coupons',
-  stepMs: 60_000,
-  start: async (_constants, _initial, runtime) => ({ db: connect(await database.pool(runtime)) }),
-  actions: { Redeem: ({ db }, { code }) => redeem(db, code) },
-  args: { Redeem: { code: ['spring', 'winter'] } },
-});
+import { assertOk, replayBinding } from 'bisim';
+import { normalize } from '../src/coupons.js';
 
 describe('coupons', () => {
   it('ignore case', () => {
@@ -29,6 +8,6 @@ describe('coupons', () => {
   });
 
   it('keep their limit under concurrent use', async () => {
-    assertOk(await replayBinding(races, { steps: 300 }));
+    assertOk(await replayBinding('test/races.js', { steps: 300 }));
   });
 });

@@ -1,34 +1,6 @@
 import { test } from 'node:test';
-import { assertOk, defineRunningBinding, replayBinding } from 'bisim';
-import { scratchTables } from 'bisim/dynamodb';
-import { report } from './devices.js';
-
-const tables = scratchTables({
-  tables: [
-    {
-      TableName: 'devices',
-      KeySchema: [{ AttributeName: 'serial', KeyType: 'HASH' }],
-      AttributeDefinitions: [{ AttributeName: 'serial', AttributeType: 'S' }],
-    },
-  ],
-  items: { devices: [{ serial: 'd1', firmware: 0 }] },
-});
-
-const binding = defineRunningBinding({
-  name: 'firmware',
-  stepMs: 60_000,
-  spec: 'specs/Firmware.tla',
-  model: 'specs/Firmware.cfg',
-  deterministic: true,
-  overlap: { caller: [] },
-  start: async (_constants, _initial, runtime) => ({ db: await tables.client(runtime) }),
-  actions: { Report: ({ db }, { v }) => report(db, 'd1', v) },
-  async observe({ db }) {
-    const { devices } = await db.dump();
-    return { version: devices[0].firmware };
-  },
-});
+import { assertOk, replayBinding } from 'bisim';
 
 await test('the recorded version never decreases', async () => {
-  assertOk(await replayBinding(binding, { steps: 300 }));
+  assertOk(await replayBinding('lib/binding.js', { steps: 300 }));
 });

@@ -1,4 +1,3 @@
 import { conformanceSuite } from 'bisim/vitest';
-import { rota } from './rotaBinding.ts';
 
-conformanceSuite(rota, { steps: 400, timeoutMs: 600_000 });
+conformanceSuite('./rotaBinding.ts', { steps: 400, timeoutMs: 600_000 });

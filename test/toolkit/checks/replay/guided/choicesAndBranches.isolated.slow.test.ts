@@ -87,11 +87,11 @@ afterAll(() => {
 function bind(binding: object, cfg = 'specs/Dial.cfg'): Promise<BoundModel> {
   const { root } = project;
   const options = { path: join(root, 'test/empty.ts'), cfg, from: root };
-  return boundModel(binding as AnyRunningBinding, options);
+  return { ...(await boundModel(binding as AnyRunningBinding, options)), isInMemory: true };
 }
 
 async function run(binding: object, options: ReplayBindingOptions): Promise<ReplayReport> {
-  const defaults = { from: project.root, here: true };
+  const defaults = { from: project.root };
   return (await replayBinding(await bind(binding), { ...defaults, ...options })).report;
 }
 
@@ -145,7 +145,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
 
 describe.skipIf(!hasJava)('a simulation', () => {
   it('says so if the engine cannot find the disabled actions', async () => {
-    const options = { mode: 'simulate', num: 2, depth: 2, here: true } as const;
+    const options = { mode: 'simulate', num: 2, depth: 2 } as const;
     const { report } = await replayBinding(await bind(dial(), 'specs/Override.cfg'), options);
     expect(report.refusalsSkipped).toContain('the engine cannot evaluate the spec');
     expect(replayText(report, true)).toContain('disabled actions not tried');

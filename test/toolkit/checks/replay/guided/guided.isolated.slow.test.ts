@@ -56,9 +56,10 @@ async function walk(
     from: project.root,
   };
   const bound = await boundModel(binding as AnyBinding | AnyRunningBinding, bindingOptions);
-  // `here: true` replays in the current thread instead of a worker.
-  const defaults = { mode: 'guided', steps: 250, from: project.root, here: true } as const;
-  return replayReportSchema.parse((await replayBinding(bound, { ...defaults, ...options })).report);
+  const defaults = { mode: 'guided', steps: 250, from: project.root } as const;
+  return replayReportSchema.parse(
+    (await replayBinding({ ...bound, isInMemory: true }, { ...defaults, ...options })).report,
+  );
 }
 
 describe.skipIf(!hasJava).each([

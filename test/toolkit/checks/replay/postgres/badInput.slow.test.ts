@@ -53,8 +53,15 @@ it.each([
   [{ url: `postgres://me:${password}` }, /not a PostgreSQL URL/],
   [{ connectionString: `postgres://me:${password}@127.0.0.1:1` }, /no option `connectionString`/],
   [{ schema: undefined }, /needs a `schema`/],
+  [{ pglite: 'false' }, /not a boolean/],
 ])('refuses the options %j', async (options, message) => {
   expect(await errorOf(options)).toMatchObject(failure('UsageError', message, /./));
+});
+
+it.each([undefined, ''])('says how to get a server if the URL is %j', async (url) => {
+  expect(await errorOf({ url })).toMatchObject(
+    failure('EnvironmentError', /needs a PostgreSQL server/, /docker run.*pglite: true/),
+  );
 });
 
 it('needs a deterministic binding', async () => {
@@ -137,6 +144,8 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
       const script = `
       import { scratchDatabase } from 'bisim/postgres';
       import { SubjectRuntime } from './dist/conformance/base/runtime/subjectRuntime.js';
+      import { thread } from './dist/conformance/base/runtime/storeHost.js';
+      thread.job = {};
       const runtime = new SubjectRuntime({ below: () => 0 });
       const database = scratchDatabase({ url: process.env.POSTGRES_URL, schema: 'CREATE TABLE t ()' });
       await runtime.run(async () => (await (await database.pool(runtime.api)).connect()).query('BEGIN; LOCK t'));

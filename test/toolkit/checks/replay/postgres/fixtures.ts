@@ -1,4 +1,5 @@
 /** Runs code on a scratch database, in one instance of the runtime or in a search of schedules. */
+import '../../../asOwnProcess.ts';
 import type { Pool, PoolClient } from 'pg';
 import { afterAll, beforeAll, type afterEach } from 'vitest';
 import { graphOf } from '../../../../../bench/modelGraph.ts';

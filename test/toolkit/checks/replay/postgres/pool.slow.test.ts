@@ -97,7 +97,12 @@ function describePool(isPglite: boolean): () => ScratchDatabase {
   let database: ScratchDatabase;
   beforeAll(() => {
     const url = isPglite ? undefined : server().url;
-    database = scratchDatabase({ url, schema: migrate, ignore: ['items.secret', 'notes'] });
+    database = scratchDatabase({
+      url,
+      pglite: true,
+      schema: migrate,
+      ignore: ['items.secret', 'notes'],
+    });
   });
 
   it.each(Object.entries(builders))(

@@ -1,8 +1,5 @@
 /** Tests that `schema` and background work can read the database in the server's URL, and no more. */
 import { execFileSync, execSync, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { setTimeout } from 'node:timers/promises';
-import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import pg from 'pg';
 import postgres from 'postgres';
@@ -15,19 +12,14 @@ import {
 import { ClientMessages } from '../../../../../conformance/base/postgres/confinement/clientMessages.ts';
 import { commandsOf } from '../../../../../conformance/base/postgres/confinement/commandLine.ts';
 import { WireSession } from '../../../../../conformance/base/postgres/confinement/wireSession.ts';
-import { connectionGuard } from '../../../../../conformance/base/postgres/ownConnections.ts';
-import { Random } from '../../../../../conformance/base/runtime/random.ts';
-import { SubjectRuntime } from '../../../../../conformance/base/runtime/subjectRuntime.ts';
-import type { Runtime } from '../../../../../conformance/base/runtime/runtime.ts';
-import { scratchDatabase, type ScratchPool } from '../../../../../conformance/postgres.ts';
-import { replayBinding } from '../../../../../conformance/ui/library/replayBinding.ts';
-import { expectSameDump } from './accidents.ts';
+import { scratchDatabase } from '../../../../../conformance/postgres.ts';
+import { installation } from '../../../../released/unpack.ts';
+import { expectSameDump, runApplication } from './accidents.ts';
 import { inInstance, useServer } from './fixtures.ts';
 
 const server = useServer(afterEach);
+const parent = installation();
 const swallow = (): void => undefined;
-/** No patch of the module reaches this reference. */
-const EarlyWorker = Worker;
 
 describe('WireSession', () => {
   const message = (type: string, body: string) => {
@@ -165,19 +157,6 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     await expect(run).rejects.toThrow(/readOnly\.slow\.test\.ts:\d+.*stopped/);
   });
 
-  it('lets no retry outlive the guard', async () => {
-    const client = await connected();
-    const retry = (): Promise<unknown> => client.query('DELETE FROM notes').catch(retry);
-    const guard = connectionGuard();
-    const code = guard.declare();
-    const runtime = new SubjectRuntime(new Random(1));
-    guard.guardInstance(runtime, code);
-    await expect(runtime.run(retry, true)).rejects.toThrow('it was stopped');
-    guard.endRun(code);
-    await setTimeout(50);
-    expect((await client.query('TABLE notes')).rows).toEqual([{ n: 7 }]);
-  });
-
   it('stops a write that was prepared before the run', async () => {
     const sql = postgres(server().url, { max: 1, onnotice: swallow });
     const remove = (n: number) => sql`DELETE FROM notes WHERE n = ${n}`.catch(swallow);
@@ -230,104 +209,62 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     await expect(inSchema(() => run('SELECT wipe()'))).rejects.toThrow('its query writes');
   });
 
-  describe('beside a binding that is given as a value', () => {
-    function replay(parts: {
-      schema?: () => unknown;
-      inStart?: (runtime: Runtime) => unknown;
-      inAction?: () => unknown;
-      close?: () => Promise<void>;
-    }) {
-      const schema = (pool: pg.Pool) =>
-        Promise.all([parts.schema?.(), pool.query('CREATE TABLE t ()')]);
-      const database = scratchDatabase({ url: server().url, schema });
-      const binding = {
-        name: 'notes',
-        stepMs: 120_000,
-        overlap: { faults: 0 },
-        async start(_constants: unknown, _initial: unknown, runtime: Runtime) {
-          await parts.inStart?.(runtime);
-          return database.pool(runtime);
-        },
-        actions: {
-          async Add(pool: ScratchPool) {
-            await parts.inAction?.();
-            await pool.query('INSERT INTO t DEFAULT VALUES');
-          },
-        },
-        ...(parts.close && { close: parts.close }),
-      };
-      return replayBinding(binding, { steps: 10, gaps: {} });
-    }
-    const wrapCache = (runtime: Runtime) =>
-      runtime.interleave({ clear: () => Promise.resolve() }, { external: true }).clear();
-    /** Returns a function that makes a timer of the test call `work` once. */
-    function byTimer(work: () => Promise<unknown>): () => void {
-      let isDue = false;
-      const timer = setInterval(() => {
-        if (!isDue) return;
-        clearInterval(timer);
-        work().catch(swallow);
-      }, 1);
-      return () => void (isDue = true);
-    }
+  describe('beside a binding', () => {
+    /** `wake` makes a timer of the module send a statement. */
+    const client = `import pg from 'pg';
+      const own = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true, max: 1 });
+      export const send = async (text) => void (await own.query(text));
+      const due = [];
+      export const startTimer = () => void setInterval(() => due.splice(0).map(send), 1).unref();
+      export const wake = (text) => void due.push(text);`;
 
-    it('is not opened to `start`, `close` or a timer by an external cache', async () => {
-      const client = await connected();
-      const wipe = () => client.query('DELETE FROM notes').then(swallow, swallow);
-      const stopped = /readOnly\.slow\.test\.ts:\d+.*it was stopped/;
-      await expect(replay({ inStart: (runtime) => wrapCache(runtime).then(wipe) })).rejects.toThrow(
-        stopped,
-      );
-      await expect(replay({ inStart: wrapCache, close: wipe })).rejects.toThrow(stopped);
-      await expect(replay({ inStart: wrapCache, inAction: byTimer(wipe) })).rejects.toThrow(
-        stopped,
-      );
+    function replay({ atImport = '', inStart = '', inAction = '', inClose = '' }) {
+      const binding = `import { send, startTimer, wake } from './client.ts';
+        import { defineRunningBinding } from 'bisim';
+        import { scratchDatabase } from 'bisim/postgres';
+        const database = scratchDatabase({ url: process.env.DATABASE_URL, schema: 'CREATE TABLE t ()' });
+        ${atImport};
+        export const binding = defineRunningBinding({
+          name: 'notes', stepMs: 120_000, overlap: { faults: 0 },
+          async start(_constants, _initial, runtime) { ${inStart}; return database.pool(runtime); },
+          actions: { async Add(pool) { ${inAction}; await pool.query('INSERT INTO t DEFAULT VALUES'); } },
+          async close() { ${inClose}; },
+        });`;
+      return runApplication(server(), parent, { client, files: { 'binding.ts': binding } });
+    }
+    const external = (method: string) =>
+      `await runtime.interleave({ call: async () => ${method} }, { external: true }).call()`;
+    const wipe = "await send('DELETE FROM notes').catch(() => {})";
+    const inAction = "wake('DELETE FROM notes')";
+    const inStart = external('0');
+
+    it.each([
+      ['`start`', { inStart: `${inStart}; ${wipe}` }],
+      ['`close`', { inStart, inClose: wipe }],
+      ['a timer', { inStart, atImport: 'startTimer()', inAction }],
+    ])('is not opened to %s by an external cache', { tags: 'full' }, async (_name, parts) => {
+      expect(await replay(parts)).toEqual({
+        exitCode: 2,
+        all: expect.stringMatching(/client\.ts:3[^]*stopped/),
+      });
     });
 
     it('is not opened to a timer that a call of an external cache has started', async () => {
-      const client = await connected();
-      let wake: (() => void) | undefined;
-      const get = async () => void (wake ??= byTimer(() => client.query('DELETE FROM notes')));
-      const inStart = (runtime: Runtime) => runtime.interleave({ get }, { external: true }).get();
-      await expect(replay({ inStart, inAction: () => wake!() })).rejects.toThrow('it was stopped');
+      const parts = { inStart: external('(globalThis.timer ??= [startTimer()])'), inAction };
+      expect(await replay(parts)).toEqual({ exitCode: 2, all: expect.stringContaining('stopped') });
     });
 
     it('is open to an external store, with its queued statements and its `close`', async () => {
-      const client = await connected();
-      const touch = async () =>
-        void (await Promise.all([1, 2].map(() => client.query('UPDATE notes SET n = 7'))));
-      const inStart = (runtime: Runtime) =>
-        runtime.interleave({ touch }, { external: true }).touch();
-      expect((await replay({ inStart, close: touch })).report.verdict).toBe('ok');
+      const touch = "void (await Promise.all([1, 2].map(() => send('UPDATE notes SET n = 7'))))";
+      const { all } = await replay({ inStart: external(touch), inClose: touch });
+      expect(all).toMatch(/\[unobserved-store\].*; 1 open gap/s);
     });
 
-    it('may be read by a timer, which is a gap', async () => {
-      const client = await connected();
-      const { report } = await replay({ inAction: byTimer(() => client.query('TABLE notes')) });
-      expect(report.verdict).toBe('unknown');
-      expect(report.gaps!.map(({ id }) => id)).toContain('unguarded-connection');
-    });
-
-    it("names the line of a timer's write through postgres.js", async () => {
-      const sql = postgres(server().url, { max: 1, onnotice: swallow });
-      await sql`SELECT 1`;
-      const inAction = byTimer(async () => void (await sql`DELETE FROM notes`));
-      await expect(replay({ inAction })).rejects.toThrow(/readOnly\.slow\.test\.ts:\d+/);
-    });
-
-    it('is hidden from a thread that no patch sees, but not from the code', async () => {
-      const source =
-        "require('node:worker_threads').parentPort.postMessage(process.env.DATABASE_URL)";
-      const urls: Record<string, unknown> = {};
-      await replay({
-        async schema() {
-          [urls['thread']] = await once(new EarlyWorker(source, { eval: true }), 'message');
-          urls['code'] = process.env['DATABASE_URL'];
-          process.env['SET_IN_SCHEMA'] = 'kept';
-        },
+    it('may be read by a timer, which is a gap', { tags: 'full' }, async () => {
+      expect(await replay({ atImport: 'startTimer()', inAction: "wake('TABLE notes')" })).toEqual({
+        exitCode: 4,
+        all: expect.stringContaining('unguarded-connection'),
       });
-      expect(urls).toEqual({ thread: expect.stringContaining('/bisim_'), code: server().url });
-      expect(process.env).toMatchObject({ DATABASE_URL: server().url, SET_IN_SCHEMA: 'kept' });
     });
   });
 });

@@ -203,6 +203,10 @@ describe.skipIf(!hasPostgres)(`a schema on a server, without a superuser ${needs
 });
 
 describe('a schema on PGlite', () => {
-  const database = scratchDatabase({ schema: `CREATE ROLE clerk; ${schema}`, ignore });
+  const database = scratchDatabase({
+    pglite: true,
+    schema: `CREATE ROLE clerk; ${schema}`,
+    ignore,
+  });
   describeSchema(() => database);
 });
