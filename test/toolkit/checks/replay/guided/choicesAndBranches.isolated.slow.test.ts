@@ -84,7 +84,7 @@ afterAll(() => {
   project.remove();
 });
 
-function bind(binding: object, cfg = 'specs/Dial.cfg'): Promise<BoundModel> {
+async function bind(binding: object, cfg = 'specs/Dial.cfg'): Promise<BoundModel> {
   const { root } = project;
   const options = { path: join(root, 'test/empty.ts'), cfg, from: root };
   return { ...(await boundModel(binding as AnyRunningBinding, options)), isInMemory: true };
