@@ -16,7 +16,7 @@ import type { RunningBinding } from '../binding/runningBinding.ts';
 import { hasSpec, needsSpec, type SpecFreeBinding } from '../binding/specFreeBinding.ts';
 import { waivedFiles } from '../binding/waivers.ts';
 import { isRecordedSpec, type RecordedSpec } from '../binding/recordedSpec.ts';
-import { codeClosure, markLoaded, type CodeClosure } from '../../base/userCode/codeClosure.ts';
+import { codeClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { filesLoadedFor } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
@@ -199,11 +199,11 @@ export function closureOf(binding: CodeBinding | RecordedSpec, path: string): Co
   // Like a tsconfig, a waived failure does not run, but decides the result.
   const { found, missing } = waivedFiles(binding, root);
   const { buildFiles = [], missingFiles = [] } = closure;
-  return markLoaded({
+  return {
     ...closure,
     buildFiles: [...buildFiles, ...found],
     missingFiles: [...missingFiles, ...missing],
-  });
+  };
 }
 
 function resolveCfgPath(

@@ -3,7 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { hasPostgres, startPostgres } from '../../../../bench/postgres/server.ts';
 import { commandWords } from '../../../../conformance/checks/replay/adapter/commandWords.ts';
 import { initReportSchema } from '../../../../conformance/results/schemas/initReport.ts';
 import {
@@ -52,9 +53,21 @@ async function expectPass(clone: ToyProject, args: string[], adapter?: string): 
   return stdout;
 }
 
+async function provideServer(): Promise<void> {
+  const server = await startPostgres();
+  vi.stubEnv('POSTGRES_URL', server.url);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    return server.stop();
+  });
+}
+
 for (const flags of [[], ['--pluscal'], ['--async'], ['--async', '--postgres']]) {
   const options = { ...deferredIf(flags.length > 0), timeout };
-  it.skipIf(!hasJava)(`${['init', ...flags].join(' ')} passes verify`, options, async () => {
+  const needsServer = flags.includes('--postgres');
+  const isSkipped = !hasJava || (needsServer && !hasPostgres);
+  it.skipIf(isSkipped)(`${['init', ...flags].join(' ')} passes verify`, options, async () => {
+    if (needsServer) await provideServer();
     const { clone } = await initAndClone(flags);
     expect(await expectPass(clone, ['verify', '--no-cache'])).toMatch(
       /Mutants +\d+ of \d+ planted bugs detected \(\w+ 1 of 1, \w+ 1 of 1/,

@@ -157,11 +157,11 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     await expect(run).rejects.toThrow(/readOnly\.slow\.test\.ts:\d+.*stopped/);
   });
 
-  it('stops a write that was prepared before the run', async () => {
+  it('stops a write that was prepared earlier', async () => {
     const sql = postgres(server().url, { max: 1, onnotice: swallow });
     const remove = (n: number) => sql`DELETE FROM notes WHERE n = ${n}`.catch(swallow);
     await remove(0);
-    await expect(inSchema(() => remove(7))).rejects.toThrow('its query writes');
+    await expect(inSchema(() => remove(7))).rejects.toThrow('its statement may write');
   });
 
   it.each([
@@ -256,8 +256,8 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
 
     it('is open to an external store, with its queued statements and its `close`', async () => {
       const touch = "void (await Promise.all([1, 2].map(() => send('UPDATE notes SET n = 7'))))";
-      const { all } = await replay({ inStart: external(touch), inClose: touch });
-      expect(all).toMatch(/\[unobserved-store\].*; 1 open gap/s);
+      const { exitCode, all } = await replay({ inStart: external(touch), inClose: touch });
+      expect(exitCode, all).toBe(0);
     });
 
     it('may be read by a timer, which is a gap', { tags: 'full' }, async () => {

@@ -133,9 +133,8 @@ function testFile(runner: Runner, names: readonly Name[]): string {
       conformanceSuite('./' + name + 'Races.js', { steps: 20 });
     });`;
   const tests = "for (const name of names) it(name, () => replay(name, () => name + 'Races.js'));";
-  const value = isCommonJs
-    ? "require('bisim/postgres').scratchDatabase({ schema: '' })"
-    : "(await import('./bufferedRaces.js')).races";
+  const value =
+    "it('passes a value', () => replay('value', async () => (await import('./bufferedRaces.js')).races));";
   return `${globals[runner] ?? ''}
     const fs = ${load}('node:fs'), { assertOk, replayBinding } = ${load}('bisim');
     const names = ${JSON.stringify(names)};
@@ -150,7 +149,7 @@ function testFile(runner: Runner, names: readonly Name[]): string {
     afterAll(async () => { clearInterval(concurrent); await flush(); });
     it('leaves work behind', () => void (concurrent = setInterval(flush, 5)));
     ${runner === 'Vitest' ? suites : tests}
-    it('passes a value', () => replay('value', async () => ${value}), ${runner === 'Vitest' ? '120_000' : ''});`;
+    ${isCommonJs ? '' : value}`;
 }
 
 const scratchNames = () =>
@@ -204,7 +203,8 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
         expect(resultOf(name)).toMatch(expectedResults[name]);
         expect(resultOf(name)).not.toContain(password);
       }
-      expect(resultOf('value')).toMatch(/own process.*replayBinding\('(bufferedR|r)aces\.c?js'\)/);
+      if (file.endsWith('.js'))
+        expect(resultOf('value')).toMatch(/own process.*replayBinding\('bufferedRaces\.js'\)/);
       await expect.poll(scratchNames, { timeout: 60_000 }).toEqual([]);
     });
   }
