@@ -3,8 +3,7 @@
  * its values into the first, so an invariant about the counter never sees the others.
  *
  * A view usually omits history variables, and the model may be infinite without it. So the search
- * is cut short, and only a violation says anything. Its limits are states and depth, so that the
- * speed of the machine does not decide the verdict.
+ * is cut short, and only a violation says anything.
  */
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { formatCfg } from '../../../tla/spec/cfg.ts';
@@ -13,17 +12,16 @@ import { loadEngineSearch, safetySearch } from '../engineSearch.ts';
 import type { SearchResult } from '../searchResult.ts';
 
 const statesMin = 20_000;
-/** Beyond that limit, the test costs this share of the search. */
+const timeoutMsMin = 2_000;
+/** Beyond those limits, the test costs this share of the search. */
 const costShare = 0.1;
-/** The states of a history variable grow with the depth, and so does their cost. */
-const depthMax = 1_000;
 
 export async function testView(pass: SearchResult, context: CheckContext): Promise<Gap[]> {
   const { view, ...cfg } = context.model.cfg;
   if (view === undefined) return [];
-  const { files, jar, memoryMb, timeoutMs } = context.options;
-  const { signal = new AbortController().signal } = context.options;
+  const { files, jar, memoryMb, signal = new AbortController().signal } = context.options;
   const statesMax = Math.max(statesMin, costShare * pass.distinct);
+  const timeoutMs = Math.max(timeoutMsMin, costShare * pass.seconds * 1_000);
   const withoutView: CheckContext = {
     ...context,
     model: { ...context.model, cfg, cfgText: formatCfg(cfg) },
@@ -37,7 +35,7 @@ export async function testView(pass: SearchResult, context: CheckContext): Promi
       coverage: false,
     },
   };
-  const search = await loadEngineSearch(withoutView, { ...safetySearch, depthMax });
+  const search = await loadEngineSearch(withoutView, safetySearch);
   const run = await search.run({ timeoutMs, memoryMb, signal });
   signal.throwIfAborted();
   if (run.error || run.outcome.search.verdict !== 'violation') return [];
