@@ -65,7 +65,8 @@ export class FieldHistory {
   /** The fields whose rows this one may refer to. There is none if a counter of its own could fill it. */
   readonly targetsOf: (field: string) => readonly string[] = cached((field) => {
     const course = this.#courseOf(field);
-    if (new Set(course.flat(2)).size < 2 || isSerial(course)) return [];
+    const mayBeOwnId = isSerial(course) && !this.isRaisedInPlace(field);
+    if (new Set(course.flat(2)).size < 2 || mayBeOwnId) return [];
     const fields = new Set(this.#runs.flat().flatMap((moment) => [...moment.keys()]));
     const includes = (target: Course): boolean =>
       course.every((run, i) =>

@@ -144,6 +144,15 @@ describe.each([
   });
 });
 
+it('blocks if a reference that only rises names the row of another call', async () => {
+  const Publish: Actions[string] = async ({ db, direct }, { by }: { by: string }) => {
+    await db.add('posts', { by, id: await db.nextId('posts') });
+    await db.get('audit');
+    direct.records['featured'] = { by, id: direct.counters['posts']! };
+  };
+  expect(await verdictOf({ Publish }, { Publish: { by: ['ann', 'bob'] } })).not.toBe('ok');
+});
+
 describe('a number that only rises, in a field called id', () => {
   const check = (Step: Actions[string]): Promise<string> => verdictOf({ Step });
 
