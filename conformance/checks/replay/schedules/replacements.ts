@@ -11,7 +11,12 @@
  * a doubt (`doubts.ts`).
  */
 import { types } from 'node:util';
-import { captureSite, placesOf, type CallSite } from '../../../base/runtime/callSites.ts';
+import {
+  captureSite,
+  functionOf,
+  placesOf,
+  type CallSite,
+} from '../../../base/runtime/callSites.ts';
 import { thread } from '../../../base/runtime/storeHost.ts';
 import { filesLoadedFor, originalOf } from '../../../base/userCode/loadModule.ts';
 
@@ -61,12 +66,12 @@ export class Replacements {
     const { actions } = originalOf(this.binding);
     const onReplacement: OnReplacement = (owner, accessor) => {
       const running = runningAction();
-      const [place, caller] = placesOf(captureSite(accessor));
+      const site = captureSite(accessor);
+      const [place, caller] = placesOf(site);
       if (running === undefined || !this.isBindingFile(place?.file)) return;
       const { action, hasReturned } = running;
       this.#actions.add(action);
-      // Only an async function continues after it has returned.
-      const isOtherFunction = hasReturned && !types.isAsyncFunction(actions[action]);
+      const isOtherFunction = hasReturned && !mayContinueAt(site, action, actions[action]);
       if (isOtherFunction || this.isBindingFile(caller?.file) || hasAsyncMethod(owner))
         this.#indirectActions.add(action);
     };
@@ -77,6 +82,12 @@ export class Replacements {
       else watchFields(collection, onReplacement);
     }
   }
+}
+
+/** After an await, the stack may have lost the action that called a function. */
+function mayContinueAt(site: CallSite, action: string, own: unknown): boolean {
+  if (!types.isAsyncFunction(own)) return false;
+  return [action, (own as Accessor).name].includes(functionOf(site));
 }
 
 type OnReplacement = (owner: object, accessor: Accessor) => void;

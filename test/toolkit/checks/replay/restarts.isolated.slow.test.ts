@@ -89,6 +89,7 @@ describe.each<[string, Action]>([
     'a callback of a promise',
     (system) => rewrite(system.store).then(() => void (system.client = new Client(system.store))),
   ],
+  ['a function whose promise an async action returns', async (system) => compact(system)],
   ['an action that calls the store itself', losesUpdate],
   ['a function that the action calls', (system) => reconnect(system)],
 ])('a replacement in %s', (_, action) => {
