@@ -32,6 +32,12 @@ export function partialRunGaps(policy: GapPolicy): Gap[] {
     : [];
 }
 
+function valueGap(name: string): Gap {
+  const text = `${name} was given as a value, so code coverage was not measured`;
+  const next = 'Pass the path of the binding to `conformanceSuite`.';
+  return gap('unmeasured-code', text, { next });
+}
+
 /** Returns the file whose replay must cover the code, or else the gaps that say why there is none. */
 export async function findFileToMeasure(
   { binding, path, from }: TestedCode,
@@ -41,11 +47,7 @@ export async function findFileToMeasure(
   if (!isStrict(policy) || mode !== 'edges') return { gaps: partialRunGaps(policy) };
   // A value may rely on the test's mocks, so only a file that `verify` runs too can stand for it.
   const file = path === from ? (await readListing(from)).bindings[0] : path;
-  if (file === undefined) {
-    const text = `${binding.name} was given as a value, so code coverage was not measured`;
-    const next = 'Pass the path of the binding to `conformanceSuite`.';
-    return { gaps: [gap('unmeasured-code', text, { next })] };
-  }
+  if (file === undefined) return { gaps: [valueGap(binding.name)] };
   return (await readListing(file)).hasOthers
     ? { gaps: partialRunGaps(policy) }
     : { file, gaps: [] };
@@ -65,6 +67,8 @@ export function registerCodeCoverageTest(suite: Suite, file: string, from: strin
       signal,
     });
     const { verdict, claims = [], gaps = [] } = outcome.report;
+    if (outcome.report.binding !== binding.name)
+      return void assertConcluded(binding.name, { claims, gaps: [valueGap(binding.name)] }, policy);
     if (verdict === 'violation') assertOk(outcome);
     const findings = { claims, gaps: gaps.filter(({ id }) => coverageGapIds.includes(id)) };
     assertConcluded(binding.name, findings, policy);

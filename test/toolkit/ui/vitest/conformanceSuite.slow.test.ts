@@ -186,6 +186,7 @@ import { lock } from './lockBinding.ts';
 const options = { gaps: { strict: true } };
 conformanceSuite(lock, options);
 conformanceSuite('./lockBinding.ts', options);
+conformanceSuite({ ...lock, name: 'unlisted' }, options);
 `;
     write('test/strict.test.ts', test);
     const guard = 'if (client === "root") return lock;';
@@ -193,8 +194,9 @@ conformanceSuite('./lockBinding.ts', options);
     write('src/lock.ts', source.replace(/function ask\(.*\n/, `$&  ${guard}\n`));
     try {
       const { stdout, stderr } = await waitForExit(startVitest(['run', 'strict']));
-      expect(stdout.match(/× .* every branch of the code has run/g)).toHaveLength(2);
-      expect(stdout).toMatch(/Tests +2 failed/);
+      expect(stdout.match(/× .* every branch of the code has run/g)).toHaveLength(3);
+      expect(stdout).toMatch(/Tests +3 failed/);
+      expect(stderr).toContain('[unmeasured-code] unlisted was given as a value');
       expect(stderr).toContain('[unrun-code] 1 branch of src/lock.ts never ran');
     } finally {
       rmSync(path('test/strict.test.ts'));
