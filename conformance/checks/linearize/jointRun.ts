@@ -65,8 +65,9 @@ async function checkParts(
   if (files.length < 2) return unchanged;
   const hasViolation = parts.some(({ verdict }) => verdict === 'violation');
   const passApart = parts.every((each) => verdictBeforePolicy(each) === 'ok');
-  if (!isClique) return { results, runGaps: passApart ? [unknownRunsGap(files)] : [] };
   if (!passApart && !parts.some(mayNeedOthers)) return unchanged;
+  if (!isClique && passApart) return { results, runGaps: [unknownRunsGap(files)] };
+  if (!isClique) return withUndecided(results, parts, (part) => unknownPartners(part, files));
   let merged: CheckedFile;
   try {
     merged = (await checkMerged(files, options.limitMs ?? defaultLimitMs(parts)))[0]!;
@@ -79,9 +80,22 @@ async function checkParts(
   if (passApart) return { results, runGaps: disagreementGaps(parts, merged) };
   const verdict = verdictBeforePolicy(merged);
   if (verdict !== 'ok' && (verdict !== 'violation' || hasViolation)) return unchanged;
+  return withUndecided(results, parts, (part) => disagreement(part, files, merged));
+}
+
+interface Doubt {
+  readonly text: string;
+  readonly next: string;
+}
+
+function withUndecided(
+  results: readonly CheckedFile[],
+  parts: readonly CheckedFile[],
+  doubtAbout: (part: CheckedFile) => Doubt,
+): JointResult {
   const doubtful = new Set(parts.filter(mayNeedOthers));
   return {
-    results: results.map((each) => (doubtful.has(each) ? undecided(each, files, merged) : each)),
+    results: results.map((each) => (doubtful.has(each) ? undecided(each, doubtAbout(each)) : each)),
     runGaps: [],
   };
 }
@@ -104,11 +118,12 @@ function defaultLimitMs(parts: readonly CheckedFile[]): number {
   return Math.max(limitMsMin, slowdownMax * apartMs);
 }
 
+const eachRunAdvice =
+  'Pass --separate if each file is a run of its own. Otherwise check the files of each run with --merge.';
+
 function unknownRunsGap(files: readonly string[]): Gap {
   const text = `the ${files.length} histories are not all one run, but some of them may be`;
-  const next =
-    'Pass --separate if each file is a run of its own. Otherwise check the files of each run with --merge.';
-  return gap('separate-files', text, { next });
+  return gap('separate-files', text, { next: eachRunAdvice });
 }
 
 function unmergeableGap(files: readonly string[], { message }: Error): Gap {
@@ -130,16 +145,27 @@ function disagreementGaps(parts: readonly CheckedFile[], merged: CheckedFile): G
   return [gap('separate-files', printable(text))];
 }
 
-/** The gap is fatal, since accepting it would let a file pass that may have rightly failed. */
-function undecided(part: CheckedFile, files: readonly string[], merged: CheckedFile): CheckedFile {
-  const { file, model, operations, steps, seconds, inferredForm, view } = part;
-  const alone = part.verdict === 'violation' ? 'fails' : 'has no evidence';
+const outcomeAlone = ({ verdict }: CheckedFile): string =>
+  verdict === 'violation' ? 'fails alone' : 'has no evidence alone';
+
+function unknownPartners(part: CheckedFile, files: readonly string[]): Doubt {
+  const text = `some of the ${files.length} histories may belong together, and this one ${outcomeAlone(part)}: ${part.reason}`;
+  return { text, next: eachRunAdvice };
+}
+
+function disagreement(part: CheckedFile, files: readonly string[], merged: CheckedFile): Doubt {
   const outcomes =
     merged.verdict === 'violation'
-      ? `this one ${alone} alone, but they fail as one run: ${merged.reason}`
-      : `they pass as one run, but this one ${alone} alone: ${part.reason}`;
-  const reason = printable(`the ${files.length} histories may belong together: ${outcomes}`);
+      ? `this one ${outcomeAlone(part)}, but they fail as one run: ${merged.reason}`
+      : `they pass as one run, but this one ${outcomeAlone(part)}: ${part.reason}`;
   const next = 'Pass --merge if the files are one run, and --separate if they are not.';
+  return { text: `the ${files.length} histories may belong together: ${outcomes}`, next };
+}
+
+/** The gap is fatal, since accepting it would let a file pass that may have rightly failed. */
+function undecided(part: CheckedFile, { text, next }: Doubt): CheckedFile {
+  const { file, model, operations, steps, seconds, inferredForm, view } = part;
+  const reason = printable(text);
   const verdict = 'unknown';
   return {
     file,

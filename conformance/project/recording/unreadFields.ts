@@ -88,7 +88,7 @@ function hasBothSides(json: object, known: readonly string[]): boolean {
 function mayBeTime(value: unknown): boolean {
   const parts: unknown[] = typeof value === 'object' ? Object.values(value ?? {}) : [value];
   const time =
-    /^-?\d+(?:[.,]\d+)?(?:e[-+]?\d+| ?\p{L}*)$|\d{4}-\d\d-\d\d|(?<![\d.])\d\d?:\d\d(?!\d)/u;
+    /^-?\d+(?:[.,]\d+)?(?:e[-+]?\d+| ?\p{L}*)$|\d{4}-\d\d-\d\d|(?<![\w.-])\d\d?:[0-5]\d(?!\d)/u;
   const isTime = (part: unknown): boolean => typeof part !== 'object' && time.test(String(part));
   return parts.length > 0 && parts.every(isTime);
 }

@@ -172,6 +172,15 @@ it("does not pass two parts of one of Jepsen's runs because a third file repeats
   expect((await linearizeFiles(files, { ...options, separate: true })).verdict).toBe('ok');
 });
 
+it("does not fail a part of one of Jepsen's runs because a third file repeats a client", async () => {
+  const reader = [...jepsenCall(1, 'read', 1, 'time', 4), ...jepsenCall(1, 'read', 2, 'time', 8)];
+  const writer = [...jepsenWriter('time'), ...jepsenCall(0, 'write', 2, 'time', 6)];
+  const files = save([writer, reader, jepsenWriter('time')]);
+  const options = { model: 'register' };
+  expect((await linearizeFiles(files, options)).verdict).toBe('unknown');
+  expect((await linearizeFiles(files, { ...options, separate: true })).verdict).toBe('violation');
+});
+
 it('merges the parts of a run beside a whole one', async () => {
   const result = await linearizeFiles(save([writer, jepsenRun(1), [get(2, 30, null)]]), {});
   expect(gapsOf(result)).toContain('separate-files');

@@ -34,13 +34,9 @@ const isOutcomeWord = (word: string): boolean =>
 
 /** Whether a field's name or content may say that an operation succeeded or failed. */
 export function mayHoldOutcome(name: string, content: unknown): boolean {
-  if (typeof content === 'boolean') return !foundFlags.includes(name.toLowerCase());
   if (typeof content === 'string' && isOutcomeWord(normalizeWord(content))) return true;
-  return (
-    (content ?? '') !== '' &&
-    name
-      .split(/[\W_]+|(?=[A-Z][a-z])/)
-      .map(normalizeWord)
-      .some(isOutcomeWord)
-  );
+  const words = name.split(/[\W_]+|(?=[A-Z][a-z])/).map(normalizeWord);
+  // `timeout_ms: 500` is a setting, but `error_code: 500` is an outcome.
+  const isSetting = typeof content === 'number' && content > 1 && !words.some(isErrorName);
+  return (content ?? '') !== '' && !isSetting && words.some(isOutcomeWord);
 }
