@@ -1,6 +1,6 @@
 /**
  * Measures what code coverage adds to the CPU time of `bisim replay`, with a cached state graph. Runs
- * with and without coverage take turns, and each has a new seed, so that its result is not cached.
+ * with and without coverage take turns, and each has a new seed.
  *
  * Usage: npm run bench -- codeCoverage [BINDING [flags of replay]]
  * Target: at most 15 %.
