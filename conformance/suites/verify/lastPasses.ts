@@ -4,8 +4,8 @@
  * each entry of `races`. Adapters, clusters and harnesses always run, since their files are unknown.
  *
  * Invariants:
- * - A record holds no result, so nothing of an earlier run is reported as established.
- * - A pass is recorded only if its key covers every source that it loaded, and none of them was
+ * - A record holds only the hash of the code, so nothing of an earlier run is reported as established.
+ * - A pass is recorded only if that hash covers every source that it loaded, and none of them was
  *   written during the run.
  * - A check that runs and does not pass loses its record.
  */
@@ -16,13 +16,11 @@ import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { relocate } from '../../base/codeCoverage/codeCoverage.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import { portablePath } from '../../base/io/portablePath.ts';
 import { isProjectFile } from '../../base/userCode/codeClosure.ts';
 import { isCurrent, versionedFiles } from '../../base/userCode/codeVersion.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import { isModelUnchanged, isRepeatable } from '../../checks/modelCheck/modelGraph.ts';
 import type { Config } from '../../config.ts';
-import type { DeclaredRaces } from '../../project/config/declaredRaces.ts';
 import type { Model, Project, VersionedCode } from '../../project/config/project.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import { allChecks, checksOf } from '../../results/verify/protocolChecks.ts';
@@ -34,15 +32,14 @@ interface CodeCheck {
   /** Those of its models, or that of its entry of `races`. */
   readonly names: readonly string[];
   readonly models: readonly Model[];
-  readonly code: VersionedCode;
+  readonly path: string;
 }
 
 export class LastPasses {
   readonly #cache = new Cache({ folder: cacheFolder('results'), warn: () => undefined });
   readonly #project: Project;
   readonly #context: RunContext;
-  readonly #bindings: readonly CodeCheck[];
-  readonly #races: readonly DeclaredRaces[];
+  readonly #checks: readonly CodeCheck[];
   readonly #settings: string;
 
   constructor(project: Project, config: Config, request: SelectionOptions, context: RunContext) {
@@ -50,31 +47,30 @@ export class LastPasses {
     const { gapPolicy, checker, tlc } = context;
     this.#project = project;
     this.#context = context;
-    this.#bindings = groupedBy(
+    const bindings = groupedBy(
       selectedModels.filter(({ binding }) => binding !== undefined),
       ({ binding }) => binding!.path,
     ).map((models) => ({
       names: models.map(({ name }) => name),
       models,
-      code: models[0]!.binding!,
+      path: models[0]!.binding!.path,
     }));
-    this.#races = project.races.filter((each) => !whyNotSelected(selectableRaces(each), options));
+    const races = project.races
+      .filter((each) => whyNotSelected(selectableRaces(each), options) === undefined)
+      .map(({ name, path }) => ({ names: [name], models: [], path }));
+    this.#checks = [...bindings, ...races];
     const isLong = request.tier === 'long';
     this.#settings = JSON.stringify([config, gapPolicy, checker, tlc?.sha256, isLong]);
   }
 
   /** The names of the selected checks whose files and settings are those of a recorded pass. */
   async unchangedNames(): Promise<Set<string>> {
-    const checks = [...this.#bindings];
-    for (const { name, path } of this.#races) {
-      const { loadRaces } = await import('./racesTask.ts');
-      // Its task reports a binding that cannot be loaded.
-      const loaded = await loadRaces(path, this.#context).catch(() => undefined);
-      if (loaded !== undefined) checks.push({ names: [name], models: [], code: loaded.code });
-    }
     const names: string[] = [];
-    for (const check of checks)
-      if ((await this.#cache.getJson(this.#keyOf(check))) === true) names.push(...check.names);
+    for (const check of this.#checks) {
+      const recorded = await this.#cache.getJson(this.#keyOf(check));
+      if (recorded !== undefined && recorded === (await this.#codeOf(check))?.version.hash)
+        names.push(...check.names);
+    }
     return new Set(names);
   }
 
@@ -84,30 +80,36 @@ export class LastPasses {
     results: readonly TaskResult[],
     recordsPasses: boolean,
   ): Promise<void> {
-    const races = results.flatMap(({ races: [check] = [], loadedCode: code }) =>
-      check && code ? { names: [check.name], models: [], code } : [],
-    );
-    for (const check of [...this.#bindings, ...races]) {
+    for (const check of this.#checks) {
       const own = results.filter((result) =>
         checksOf(result).some(({ name }) => check.names.includes(name)),
       );
-      if (own.length === 0) continue;
+      const isSkipped = wasLeftOut(check, run);
+      if (isSkipped && own.length === 0) continue;
       const key = this.#keyOf(check);
-      if (!hasPassed(check, run)) await this.#cache.drop(key);
-      else if (recordsPasses && !wasLeftOut(check, run) && this.#isCoveredByKey(check, own))
-        await this.#cache.putJson(key, true);
+      const code = check.models[0]?.binding ?? own[0]?.loadedCode;
+      if (code === undefined || !hasPassed(check, run)) await this.#cache.drop(key);
+      else if (recordsPasses && !isSkipped && this.#isCovered(check, code, own))
+        await this.#cache.putJson(key, code.version.hash);
     }
   }
 
-  #keyOf({ names, models, code }: CodeCheck): string {
-    const { root, mutants } = this.#project;
-    const specs = models.map(({ positionedHash, row }) => [positionedHash, row]);
-    const rows = mutants.filter(({ model }) => names.includes(model.name)).map(({ row }) => row);
-    const inputs = JSON.stringify([names, portablePath(root, code.path), specs, rows]);
-    return hashParts(['pass', this.#settings, inputs, code.version.hash]);
+  async #codeOf({ models, path }: CodeCheck): Promise<VersionedCode | undefined> {
+    if (models.length > 0) return models[0]!.binding;
+    const { loadRaces } = await import('./racesTask.ts');
+    // Its task reports a binding that cannot be loaded.
+    return (await loadRaces(path, this.#context).catch(() => undefined))?.code;
   }
 
-  #isCoveredByKey({ models, code }: CodeCheck, results: readonly TaskResult[]): boolean {
+  #keyOf({ names, models, path }: CodeCheck): string {
+    const { mutants } = this.#project;
+    const specs = models.map(({ positionedHash, row }) => [positionedHash, row]);
+    const rows = mutants.filter(({ model }) => names.includes(model.name)).map(({ row }) => row);
+    return hashParts(['pass', this.#settings, JSON.stringify([names, path, specs, rows])]);
+  }
+
+  /** Whether a record would describe the very files with which the check has run. */
+  #isCovered({ models }: CodeCheck, code: VersionedCode, results: readonly TaskResult[]): boolean {
     return (
       models.every((model) => isModelUnchanged(this.#context, model) && isRepeatable(model)) &&
       isCurrent(this.#project.root, code.closure, code.version) &&
@@ -122,12 +124,13 @@ const wasLeftOut = ({ names }: CodeCheck, { skipped }: VerifyRun): boolean =>
 
 /** A gap or a problem that belongs to no other check, such as a branch that never ran, counts against all. */
 function hasPassed({ names }: CodeCheck, run: VerifyRun): boolean {
+  const checks = checksOf(allChecks(run));
+  const passed = checks.filter(({ verdict }) => verdict === 'ok').map(({ name }) => name);
+  if (!names.every((name) => passed.includes(name))) return false;
   if (run.verdict === 'ok') return true;
   if (run.verdict === 'interrupted' || run.bail || run.problems.length > 0) return false;
   const { claims = [], gaps = [], strict = false } = run;
-  const checks = checksOf(allChecks(run));
   const failedSubjects = [
-    ...checks.filter(({ verdict }) => verdict !== 'ok').map(({ name }) => name),
     ...run.mutants.list.filter(({ verdict }) => verdict !== 'killed').map(({ model }) => model),
     ...claims.filter(({ violation }) => violation !== undefined).map(({ subject }) => subject),
     ...gaps.filter((each) => preventsPass(each, strict)).map(({ subject }) => subject),

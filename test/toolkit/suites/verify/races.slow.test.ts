@@ -165,6 +165,18 @@ describe('--changed', { timeout: 60_000 }, () => {
     expect(namesOf(await verify('--changed'))).toEqual(['good']);
   });
 
+  it('does not skip code that loads a source by a computed name', { tags: 'full' }, async () => {
+    const { verify, write, edit } = project({ races: [good] });
+    write('src/hidden.mjs', 'export const isOpen = () => true;');
+    write('src/loader.cjs', "exports.loading = import(`./${'hidden'}.mjs`);");
+    const load = "const { isOpen } = await (await import('./src/loader.cjs')).loading;";
+    edit('good.ts', 'export default', `${load}\nexport default`);
+    edit('good.ts', '=> buy(store)', '=> isOpen() && buy(store)');
+    expect((await verify()).verdict).toBe('ok');
+    write('src/hidden.mjs', 'export const isOpen = () => 1 > 0;');
+    expect(namesOf(await verify('--changed'))).toEqual(['good']);
+  });
+
   it('does not skip a check that a gap of the whole run has failed', { tags: 'full' }, async () => {
     const { verify, edit } = project({ races: [good], gaps: { strict: true } });
     edit('src/atomic.ts', atomicTake, `if (!store) return 'closed';\n  ${atomicTake}`);
