@@ -79,7 +79,6 @@ async function measure(
     signal,
     timeoutMs: limits.timeoutMs,
     limitsEachCall: true,
-    reusesThread: true,
   });
   const { user, system } = process.cpuUsage(start);
   if (run.verdict !== 'ok' || run.coverage?.replayed !== target.graph!.edgeCount)

@@ -3,7 +3,7 @@
  * `bisim replay` of another edit, and the watcher's memory. It needs Linux.
  *
  * Usage: npm run bench -- replayWatch [edits]
- * Target: at most 0.15 of a replay, and no growth of memory over 200 edits.
+ * Target: no growth of memory over 200 edits.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

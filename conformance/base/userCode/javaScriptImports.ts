@@ -16,6 +16,7 @@ import { isProjectFile } from './codeClosure.ts';
 import { parsesAsCommonJs } from './compiler/commonJs.ts';
 import type { SourceImports } from './compiler/findImports.ts';
 import { findPackage, isLinked, packageNameOf } from './installedPackages.ts';
+import type { ImportKind } from './nodeOptions.ts';
 import { isTypeScript, type ProjectBuild } from './projectBuild.ts';
 import { packageEntry } from './resolveImport.ts';
 import { sourceImportsOf } from './sourceImports.ts';
@@ -64,10 +65,10 @@ export class JavaScriptImports {
   #readImports(path: string): Imports {
     const text = readFileSync(path, 'utf8');
     const inputs = sourceImportsOf(path, text);
-    const conditions = inputs.usesRequire ? ['import', 'require'] : ['import'];
+    const kinds: ImportKind[] = inputs.usesRequire ? ['import', 'require'] : ['import'];
     const files = inputs.specifiers
       .map((specifier) => this.#build.withoutAlias(path, specifier))
-      .flatMap((name) => conditions.flatMap((condition) => fileOf(path, name, condition) ?? []));
+      .flatMap((name) => kinds.flatMap((kind) => fileOf(path, name, kind) ?? []));
     return {
       files: files.filter(isProjectFile),
       mayComputeTypeScript: mayComputeTypeScript(path, text, inputs),
@@ -84,13 +85,13 @@ export function isForeign(importer: string, name: string): boolean {
   return folder !== undefined && !isLinked(folder);
 }
 
-function fileOf(importer: string, name: string, condition: string): string | undefined {
+function fileOf(importer: string, name: string, kind: ImportKind): string | undefined {
   if (isForeign(importer, name)) return undefined;
   // Node ignores the query of a URL when it looks for the file.
   const plainName = name.replace(/\?.*/, '');
   const path = resolve(dirname(importer), plainName);
   const isExact = name.startsWith('.') && isFile(path);
-  return isExact ? realpathSync(path) : packageEntry(importer, plainName, [condition]);
+  return isExact ? realpathSync(path) : packageEntry(importer, plainName, kind);
 }
 
 /**

@@ -19,7 +19,7 @@ import {
 } from './javaScriptImports.ts';
 import { packageNameOf } from './installedPackages.ts';
 import { isTypeScript, type ProjectBuild } from './projectBuild.ts';
-import { withTsxSource } from './resolveImport.ts';
+import { withNodeConditions, withTsxSource } from './resolveImport.ts';
 import type { Importer, RunningModules } from './runningModules.ts';
 import type { Reexports } from './compiler/reexports.ts';
 import { ModuleNamespace, type FindLoaded, type ModuleExports } from './moduleNamespace.ts';
@@ -57,12 +57,13 @@ export interface LoadContext {
 }
 
 export function linkModule(
-  module: RunningModule,
+  running: RunningModule,
   reexports: Reexports | undefined,
   context: LoadContext,
 ): Link {
   const { build, modules } = context;
-  const loader = module.require;
+  const loader = withNodeConditions(running.require);
+  const module = { filename: running.filename, exports: running.exports, require: loader };
   const filename = resolve(module.filename);
   const target = (specifier: string): string =>
     withTsxSource(filename, build.withoutAlias(filename, specifier));

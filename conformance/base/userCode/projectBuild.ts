@@ -172,8 +172,7 @@ export class ProjectBuild {
     const projects = tsconfig.includes!(importer) ? [tsconfig] : this.#withReferences(tsconfig);
     const targets = projects.flatMap(({ aliasTargets }) => aliasTargets?.(specifier) ?? []);
     const { customConditions } = tsconfig.options;
-    const entry =
-      customConditions && packageEntry(importer, specifier, [...customConditions, 'import']);
+    const entry = customConditions && packageEntry(importer, specifier, 'import', customConditions);
     return (entry ? [...targets, entry] : targets).map((path) => resolve(path));
   }
 

@@ -1,11 +1,12 @@
 /** Finds the files that an import may load, without loading them. */
 import { existsSync, realpathSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type * as jiti from 'jiti';
 import { isFile } from '../io/isFile.ts';
-import { readManifestField } from './installedPackages.ts';
+import { packageNameOf, readManifestField } from './installedPackages.ts';
+import { nodeConditions, type ImportKind } from './nodeOptions.ts';
 
 /** The file extensions that jiti and Node try when they resolve an import. */
 const extensions = ['js', 'mjs', 'cjs', 'ts', 'tsx', 'mts', 'cts', 'mtsx', 'ctsx', 'json', 'node'];
@@ -46,11 +47,39 @@ function filesAt(base: string): string[] {
 export function packageEntry(
   importer: string,
   name: string,
-  conditions: readonly string[] = ['import'],
+  kind: ImportKind = 'import',
+  customConditions: readonly string[] = [],
 ): string | undefined {
   const { createJiti } = createRequire(import.meta.url)('jiti') as typeof jiti;
   const resolver = createJiti(importer, { fsCache: false });
-  const url = resolver.esmResolve(name, { try: true, conditions: ['node', ...conditions] });
+  const conditions = [...nodeConditions(kind), ...customConditions];
+  const url = resolver.esmResolve(name, { try: true, conditions });
   const path = url && fileURLToPath(url);
   return path && isFile(path) ? realpathSync(path) : undefined;
+}
+
+/**
+ * Makes a module's loader select among `exports` and `imports` as Node does. jiti has a copy of Node's
+ * algorithm, but only the conditions `node`, `import` and `require`. Node's own resolver cannot be asked
+ * about another module's `import`, and knows no TypeScript.
+ */
+export function withNodeConditions(loader: jiti.Jiti): jiti.Jiti {
+  const ofImport = { conditions: nodeConditions('import') };
+  // jiti takes this option here too, although its types omit it.
+  const ofRequire: object = { conditions: nodeConditions('require') };
+  const resolvePath = (name: string, options?: object): string =>
+    loader.resolve(name, { ...options, ...ofRequire });
+  const require = (name: string): unknown => {
+    const isExact = name.startsWith('.') || isBuiltin(name) || packageNameOf(name) === 'bisim';
+    return loader(isExact ? name : resolvePath(name));
+  };
+  return Object.assign(require, loader, {
+    resolve: Object.assign(resolvePath, loader.resolve),
+    esmResolve: (name: string, options?: string | object) =>
+      loader.esmResolve(name, {
+        ...(typeof options === 'string' ? { parentURL: options } : options),
+        ...ofImport,
+      }),
+    import: (name: string) => loader.import(name, ofImport),
+  });
 }

@@ -21,7 +21,8 @@ import { filesLoadedFor } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles.ts';
-import { noteCode, type InputListener } from './inputListener.ts';
+import { nearestConfig } from '../../base/io/configNames.ts';
+import { noteCode, noteConfig, type InputListener } from './inputListener.ts';
 import { moduleNamedByCfg } from './rootModule.ts';
 import { firstModelFlag, type FlagModelRequest } from './flagModel/modelFlags.ts';
 
@@ -87,6 +88,8 @@ async function loadBindingFile(request: BindingRequest): Promise<BoundModel | Bo
     'Give the file that exports the result of defineBinding.',
   );
   noteCode(request.inputs, path);
+  const config = request.inputs && nearestConfig(dirname(path));
+  if (config !== undefined) noteConfig(request.inputs, config);
   // Transpiling dominates the loading time, so its output is cached by the hash of the source.
   const binding = await loadAnyBinding(path, cacheFolder('transpiled'), timeout && timeout * 1000);
   const flag = firstModelFlag(modelFlags);

@@ -5,16 +5,15 @@ import { baselinePathOf } from '../../base/io/configNames.ts';
 import { inputNamesIn } from '../../base/io/watchedFiles.ts';
 import { codeClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
 import type { LoadedConfig } from '../../config.ts';
-import { specClosure } from '../../tla/modules/specClosure.ts';
+import { modelSources } from './modelSources.ts';
 import type { Project } from './project.ts';
 import type { FoundSpec } from './specFiles.ts';
-import { writtenModule } from '../../tla/modules/extendedCopy.ts';
 
 export interface InputListener {
   /** Files or folders, which need not exist. */
   files(paths: readonly string[]): void;
   code(closure: CodeClosure): void;
-  /** Files whose effects a process cannot undo, such as the config. */
+  /** Files whose edit may affect any check, such as the config. */
   settings(paths: readonly string[]): void;
 }
 
@@ -37,15 +36,19 @@ export function noteCode(listener: InputListener | undefined, entry: string): vo
 
 export function noteModel(
   listener: InputListener | undefined,
-  { module, libraryPaths, cfg = module }: Pick<FoundSpec, 'module' | 'libraryPaths' | 'cfg'>,
+  model: Pick<FoundSpec, 'module' | 'libraryPaths' | 'cfg'>,
 ): void {
-  listener?.files([writtenModule(module), cfg, ...libraryPaths]);
-  listener?.files(specClosure(module, libraryPaths).files.map(writtenModule));
+  listener?.files([...modelSources(model), ...model.libraryPaths]);
+}
+
+/** For code that runs before every check. */
+export function noteSettings(listener: InputListener | undefined, entry: string): void {
+  listener?.settings(tryClosure(entry).files);
 }
 
 /** Call it before the config is loaded. */
 export function noteConfig(listener: InputListener | undefined, path: string): void {
-  listener?.settings(tryClosure(path).files);
+  noteSettings(listener, path);
   listener?.files([baselinePathOf(path)]);
 }
 

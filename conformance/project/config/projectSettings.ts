@@ -38,7 +38,19 @@ export async function readConfiguredChecker(
   return path === undefined ? undefined : (await readProjectSettings(path)).checker;
 }
 
+let isIsolating = false;
+
+/** For a process that watches files: from now on, no config is evaluated in its own thread. */
+export function isolateConfigs(): void {
+  isIsolating = true;
+}
+
 async function loadProjectSettings(path: string): Promise<ProjectSettings> {
+  if (!isIsolating) return evaluateSettings(path);
+  return (await import('./isolatedSettings.ts')).isolatedSettings(path);
+}
+
+export async function evaluateSettings(path: string): Promise<ProjectSettings> {
   const { loadConfig } = await import('../../config.ts');
   const { config, declinesCommunity } = await loadConfig(path, cacheFolder('transpiled'));
   return { ...config, ...(declinesCommunity && { declinesCommunity }) };

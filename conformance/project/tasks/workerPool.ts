@@ -18,6 +18,8 @@ export interface WorkerPoolOptions {
    */
   readonly path: string;
   readonly threads: number;
+  /** Whether the first thread starts before there is a job. */
+  readonly startsAtOnce?: boolean;
   /** The value passed to each worker as `workerData`. */
   readonly setup?: unknown;
   readonly memoryMb?: number;
@@ -49,14 +51,14 @@ export class WorkerPool<Job, Result, Message = never> {
   readonly #onThreadEnded: WorkerPoolOptions['onThreadEnded'];
   #closing: Promise<void> | undefined;
 
-  constructor({ path, threads, setup, memoryMb, onThreadEnded }: WorkerPoolOptions) {
+  constructor({ path, threads, startsAtOnce, setup, memoryMb, onThreadEnded }: WorkerPoolOptions) {
     // Loaded lazily: that takes tens of milliseconds, and many commands start no pool.
     const { Piscina } = createRequire(import.meta.url)('piscina') as typeof piscina;
     this.#piscina = new Piscina({
       filename: path,
       name: 'run',
       atomics: 'disabled',
-      minThreads: 0,
+      minThreads: startsAtOnce ? 1 : 0,
       maxThreads: threads,
       idleTimeout: Infinity,
       workerData: setup,

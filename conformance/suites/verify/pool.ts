@@ -26,33 +26,10 @@ export interface PooledTask {
   readonly context: RunContext;
 }
 
-type Workers = WorkerPool<PooledTask, TaskResult, TaskProgress>;
-
-/** Holds the threads of one run for the next, which then need not load the toolkit again. */
-export class KeptPool {
-  #workers: Workers | undefined;
-
-  /** The scheduler limits how many tasks run at once, so the first run's number of threads will do. */
-  open(start: () => Workers): Workers {
-    return (this.#workers ??= start());
-  }
-
-  async close(): Promise<void> {
-    const workers = this.#workers;
-    this.#workers = undefined;
-    await workers?.close();
-  }
-}
-
-export async function openPool(
-  context: RunContext,
-  threads: number,
-  kept?: KeptPool,
-): Promise<TaskPool> {
+export async function openPool(context: RunContext, threads: number): Promise<TaskPool> {
   const path = findBuiltWorker('./worker.js', import.meta.url);
   if (path === undefined) return createInlinePool(context);
-  const start = (): Workers => new WorkerPool({ path, threads });
-  const pool = kept?.open(start) ?? start();
+  const pool = new WorkerPool<PooledTask, TaskResult, TaskProgress>({ path, threads });
   return {
     run: (task, tools) =>
       pool.run(
@@ -63,7 +40,7 @@ export async function openPool(
           onMessage: ({ kind, text }) => tools[kind](text),
         },
       ),
-    close: () => (kept === undefined ? pool.close() : Promise.resolve()),
+    close: () => pool.close(),
   };
 }
 

@@ -32,7 +32,6 @@ import { LastPasses } from './lastPasses.ts';
 import { loadSelected } from './loadSelected.ts';
 import { withMutantsLast } from './mutantsLast.ts';
 import { plan } from './plan.ts';
-import type { KeptPool } from './pool.ts';
 import type { SelectionOptions } from './selection.ts';
 import type { SummaryInput } from './summary.ts';
 import type { TaskResult } from './task.ts';
@@ -79,7 +78,7 @@ export interface VerifyRequest {
   /** Collects state graph drawings for the HTML report. */
   readonly pictures: boolean;
   /** Present under `--watch`, where the mutants wait for all other tasks. */
-  readonly watch?: { readonly inputs: InputListener; readonly pool: KeptPool } | undefined;
+  readonly inputs?: InputListener | undefined;
 }
 
 export interface VerifiedProject {
@@ -98,7 +97,7 @@ export async function verifyProject(
   rejectInvalidOptions('verify', { parallel: options.parallel });
   const transpileCacheFolder = cacheFolder('transpiled');
   const config = findConfig(options.from, options.config);
-  const inputs = options.watch?.inputs;
+  const { inputs } = options;
   noteConfig(inputs, config);
   const loadedConfig = await loadConfig(config, transpileCacheFolder);
   noteDeclaredFiles(inputs, loadedConfig);
@@ -233,7 +232,7 @@ async function runAll(
   listener: VerifyListener,
 ): Promise<Pick<SummaryInput, 'results' | 'skipped' | 'omitted' | 'times' | 'bail'>> {
   const usual = plan(project, { ...options, titles, java: context.tlc !== undefined });
-  const planned = options.watch ? { ...usual, tasks: withMutantsLast(usual.tasks) } : usual;
+  const planned = options.inputs ? { ...usual, tasks: withMutantsLast(usual.tasks) } : usual;
   const { tasks, skipped, omitted } = planned;
   const bail = options.bail ? new Bail() : undefined;
   const signal = bail ? AbortSignal.any([options.signal, bail.signal]) : options.signal;
@@ -241,7 +240,7 @@ async function runAll(
   const capacity = capacityOf(machine(), options.parallel ?? project.parallel);
   try {
     const inputs = { tasks, context, progress, signal, bail };
-    const executed = await executePlan(project, capacity, inputs, options.watch?.pool);
+    const executed = await executePlan(project, capacity, inputs);
     return { ...executed, skipped, omitted, bail: bail?.report(tasks.map(({ task }) => task)) };
   } finally {
     progress.end();

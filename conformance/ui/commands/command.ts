@@ -22,6 +22,7 @@ import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags
 import type { InputListener } from '../../project/config/inputListener.ts';
 import { StrayErrors } from '../../base/userCode/strayErrors.ts';
 import { endProcess, pendingTimers, refuseExits } from './processEnd.ts';
+import { watcherLink } from './watch/watcherLink.ts';
 import { flagModelRequest, reportingFlagModels, type ModelFlagValues } from './flagModels.ts';
 
 /** The parts of the process that a subcommand's implementation uses. */
@@ -190,7 +191,7 @@ async function runCommand(
     const uncaught = await strayErrors.take();
     if (uncaught !== undefined && outcome.exitCode !== exitCodes.violation) throw uncaught;
     const explorable = await addExploreCommands(outcome);
-    process.exitCode = await printOutcome(explorable, reporters, sinks(), flags);
+    process.exitCode = await printOutcome(explorable, reporters, sinks(), { ...flags, isWatching });
     if (outcome.keepRunning === undefined) return;
     await outcome.keepRunning();
     if (strayError !== undefined) throw strayError;
@@ -202,7 +203,7 @@ async function runCommand(
   } finally {
     removeSignalHandlers();
     strayErrors.stop();
-    if (ownsProcess) endProcess(strayError);
+    if (ownsProcess) endProcess(strayError, watcherLink?.output ?? process.stderr);
   }
 }
 
@@ -240,9 +241,12 @@ async function withStdoutToStderr<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
+const isWatching = watcherLink !== undefined;
+
 function sinks(): Sinks {
   const { stdout, stderr, env: environment } = process;
-  return { stdout, stderr, environment };
+  const output = watcherLink?.output;
+  return { stdout: output ?? stdout, stderr: output ?? stderr, environment };
 }
 
 const interruption = { exit: 'interrupted', message: 'interrupted', next: 'Run again.' } as const;
@@ -265,7 +269,7 @@ async function reportFailure(
   const failure = options.isInterrupted ? interruption : taskError(commandName, shown);
   const outcome = errorOutcome({ ...failure, what: commandName }, options.debug);
   // The reporters themselves may be what is wrong.
-  return printOutcome(outcome, options.reporters, sinks()).catch(() =>
+  return printOutcome(outcome, options.reporters, sinks(), { isWatching }).catch(() =>
     printOutcome(outcome, [], sinks()),
   );
 }

@@ -32,7 +32,10 @@ export async function pendingTimers(signal: AbortSignal): Promise<void> {
 const closeGraceMs = 1_000;
 
 /** The user's modules may keep the process alive after the report, but only briefly, and until their first error. */
-export function endProcess(earlierError: Error | undefined): void {
+export function endProcess(
+  earlierError: Error | undefined,
+  stderr: { write(text: string): unknown },
+): void {
   realTimers.setTimeout(flushThenExit, closeGraceMs).unref();
   let { exitCode } = process;
   // They may also set an exit code of their own, as in a handler of `beforeExit`.
@@ -43,7 +46,7 @@ export function endProcess(earlierError: Error | undefined): void {
     hasFailed = true;
     if (!exitCode) {
       exitCode = exitCodes.inconclusive;
-      process.stderr.write(`bisim: the result above does not stand, because ${message}\n`);
+      stderr.write(`bisim: the result above does not stand, because ${message}\n`);
     }
     flushThenExit();
   };

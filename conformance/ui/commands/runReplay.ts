@@ -3,7 +3,7 @@
  * under test is attached by a binding or, with --exec, by an adapter process. A failure's `repeat`
  * is the command that reproduces it.
  */
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import {
   openAnyBinding,
   type BoundCode,
@@ -191,7 +191,6 @@ async function replayOpened(
       parallel: workers,
       from,
       signal,
-      keepsThread: context.inputs !== undefined,
       ...(trace !== undefined && { traces: trace }),
       ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
       ...(budget !== undefined && { budgetMs: budget * 1000 }),
@@ -246,7 +245,6 @@ function noteReplay(
   if (config !== undefined) noteConfig(inputs, config);
   if (files === undefined || cfg === undefined) return;
   noteModel(inputs, { ...files, cfg });
-  inputs.files([join(dirname(cfg), 'models.json')]);
 }
 
 function withHistoriesWarning(replay: ConcludedReplay): ConcludedReplay {

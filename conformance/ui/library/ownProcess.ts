@@ -10,6 +10,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { realTimers } from '../../base/runtime/realTimers.ts';
+import { conditionFlags } from '../../base/userCode/nodeOptions.ts';
 import { fromSentError, type SentError } from './sentError.ts';
 
 /** Inputs and results are cloned. So are the options, apart from their callbacks and their `signal`. */
@@ -38,7 +39,7 @@ export interface ProcessSettings {
   readonly entry: string;
   /** Variables to add. */
   readonly environment?: Readonly<Record<string, string | undefined>> | undefined;
-  /** Whether it inherits Node's loaders and conditions and the standard output, as a thread would. */
+  /** Whether it inherits Node's loaders and the standard output, as a thread would. */
   readonly isLikeThread: boolean;
 }
 
@@ -54,7 +55,7 @@ export const stopGraceMs = 10_000;
 /** The flags of Node that give code a feature or memory. Others would start a runner or a debugger. */
 const featureFlag =
   /^--(expose.gc|harmony.*|(max.(old|semi).space|stack).size=\d+|(no-)?experimental-(eventsource|require-module|sqlite|vm-modules|wasm-modules|websocket|webstorage))$/;
-const loaderOption = /^(-r|-C|--(import|require|conditions|(experimental-)?loader))$/;
+const loaderOption = /^(-r|--(import|require|(experimental-)?loader))$/;
 const loaderFlag =
   /^--(enable-source-maps|preserve-symlinks|no-warnings|(no-)?(experimental-)?(strip-types|transform-types|detect-module|import-meta-resolve))$/;
 
@@ -90,7 +91,7 @@ export class OwnProcess<J extends Jobs> {
 
   constructor({ entry, environment, isLikeThread }: ProcessSettings) {
     const child = fork(entry, {
-      execArgv: inheritedFlags(isLikeThread),
+      execArgv: [...inheritedFlags(isLikeThread), ...conditionFlags()],
       // Node passes this variable on, unless the child has a value of its own.
       env: { ...(callersEnvironment ?? process.env), ...environment, NODE_V8_COVERAGE: '' },
       serialization: 'advanced',

@@ -1,5 +1,4 @@
 /** Finds the modules that a source file may load. */
-import { changesGlobal, isAmbient } from './globalUses.ts';
 import { parseSource, typescript, type TS } from './typescript.ts';
 
 export interface SourceImports {
@@ -8,7 +7,6 @@ export interface SourceImports {
   readonly usesRequire: boolean;
   /** Whether it may also load a module whose name is not in `specifiers`. */
   readonly computesName: boolean;
-  readonly changesGlobals: boolean;
 }
 
 export function findImports(path: string, text: string): SourceImports {
@@ -16,7 +14,6 @@ export function findImports(path: string, text: string): SourceImports {
   const specifiers = new Set<string>();
   let usesRequire = false;
   let computesName = false;
-  let changesGlobals = false;
   const visit = (node: TS.Node): void => {
     if (neverRuns(node)) return;
     const specifier = specifierOf(node);
@@ -26,11 +23,10 @@ export function findImports(path: string, text: string): SourceImports {
       usesRequire ||= ts.isExternalModuleReference(node) || isCallOfRequire(node);
     }
     computesName ||= ts.isIdentifier(node) && loadsIndirectly(node);
-    changesGlobals ||= changesGlobal(node);
     node.forEachChild(visit);
   };
   visit(parseSource(path, text));
-  return { specifiers: [...specifiers], usesRequire, computesName, changesGlobals };
+  return { specifiers: [...specifiers], usesRequire, computesName };
 }
 
 function neverRuns(node: TS.Node): boolean {
@@ -75,4 +71,11 @@ function loadsIndirectly(name: TS.Identifier): boolean {
   }
   const isDeclared = 'name' in parent && parent.name === name;
   return !isCalled && !isDeclared && !ts.isTypeOfExpression(parent);
+}
+
+/** Whether the node begins with `declare`, and so never runs. */
+function isAmbient(node: TS.Node): boolean {
+  const ts = typescript();
+  const modifiers = ts.canHaveModifiers(node) ? ts.getModifiers(node) : undefined;
+  return modifiers?.some(({ kind }) => kind === ts.SyntaxKind.DeclareKeyword) === true;
 }

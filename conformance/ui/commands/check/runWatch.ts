@@ -4,12 +4,20 @@
  */
 import { findSpec, type FoundSpec } from '../../../project/config/specFiles.ts';
 import { noteModel } from '../../../project/config/inputListener.ts';
+import { isolateConfigs } from '../../../project/config/projectSettings.ts';
+import { taskError } from '../../../project/tasks/taskError.ts';
+import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
+import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { exportXml } from '../../../tla/spec/loadSpec.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { CheckFlags } from '../check.ts';
-import { watchCommand, type WatchContext, type WatchedRun } from '../watch/watchCommand.ts';
+import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
+import { reportingFlagModels } from '../flagModels.ts';
+import { resultOf, watchCommand } from '../watch/watchCommand.ts';
+import type { RunResult, WatchContext, WatchedRun } from '../watch/watchCommand.ts';
+import { inputListener } from '../watch/watchedInputs.ts';
 import { budgetOfFlags } from './budgetFlags.ts';
 import { runCheck } from './runCheck.ts';
 import { specRequest } from './oneModel.ts';
@@ -23,16 +31,28 @@ export async function runWatch(
   budgetOfFlags(flags);
   rejectConflictingFlags(flags);
   let models: readonly FoundSpec[] = [];
-  const run = async (each: WatchedRun): Promise<Outcome> => {
+  const check = async (each: WatchedRun): Promise<Outcome> => {
     const cfgs = flags.config ?? [undefined];
     models = await Promise.all(cfgs.map((cfg) => findSpec(specRequest(spec, cfg, flags, each))));
-    for (const model of models) noteModel(each.inputs, model);
+    const inputs = inputListener(each.watch);
+    for (const model of models) noteModel(inputs, model);
     const print = (text: string): void => each.print(terminalText(text));
     return runCheck(spec, flags, each, { isWhole: true, isShared: true, print });
   };
+  const run = async (each: WatchedRun): Promise<RunResult> => {
+    const outcome = await reportingFlagModels(each.cwd, each.modelFlags, (modelFlags) =>
+      check({ ...each, modelFlags }),
+    )
+      .then((checked) => withExploreCommands(checked, each))
+      .catch((error: unknown) => errorOutcome(taskError('check', error), flags.debug));
+    return resultOf(outcome, { flags }, each);
+  };
   const warmUp = (): Promise<void> => startParser(models[0], flags, context.signal);
   const heading = '\nResult:\n';
-  return watchCommand({ name: 'check', subject: spec, flags, run, heading, warmUp }, context);
+  const command = { name: 'check', subject: spec, flags, run, heading, warmUp };
+  isolateConfigs();
+  const releaseParser = keepParser();
+  return watchCommand(command, context).finally(releaseParser);
 }
 
 /** The first check may have come from the cache, and the first edit should not wait for a JVM. */

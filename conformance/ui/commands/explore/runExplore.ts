@@ -9,6 +9,7 @@ import { haveSameModel, Session, type SessionOptions } from '../../explore/serve
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import { makeProgress } from '../../../report/text/progress.ts';
 import { writeReport } from '../../../base/io/reportFile.ts';
+import { isolateConfigs } from '../../../project/config/projectSettings.ts';
 import type { ExploreReport } from '../../../results/schemas/exploreReport.ts';
 import type { FuzzReport } from '../../../results/schemas/fuzzReport.ts';
 import { formatError } from '../../../report/text/formatError.ts';
@@ -24,6 +25,7 @@ export async function runExplore(
   const { cwd, signal, environment, progress: sink } = context;
   const { out, jar, community, seed, watch: watches = [] } = flags;
   validateOutFlag(flags);
+  if (out === undefined) isolateConfigs();
   const log = (text: string): void => void sink.write(text);
   const advice = 'Correct it and save; the previous model stays open.';
   const progress = makeProgress({ sink, environment, total: 1 });

@@ -20,13 +20,9 @@ import type { CommandEnvironment } from '../command.ts';
 import type { VerifyFlags } from '../verify.ts';
 import { progressPrinter } from '../../../report/text/verifyProgressText.ts';
 
-export async function runVerify(
-  flags: VerifyFlags,
-  context: CommandEnvironment,
-  watch?: VerifyRequest['watch'],
-): Promise<Outcome> {
+export async function runVerify(flags: VerifyFlags, context: CommandEnvironment): Promise<Outcome> {
   try {
-    const { run, drawings, stacks } = await verifyWith(flags, context, watch);
+    const { run, drawings, stacks } = await verifyWith(flags, context);
     if (flags.debug) for (const stack of stacks) context.progress.write(`${stack}\n`);
     const htmlFile = flags.reporter?.find(({ kind }) => kind === 'html')?.file;
     return verifyOutcome(run, drawings, { verbose: flags.verbose, htmlFile });
@@ -47,17 +43,13 @@ export function rejectConflictingFlags(flags: VerifyFlags): void {
 }
 
 /** The option `pictures` asks for the attachments that only an HTML report shows. */
-function verifyWith(
-  flags: VerifyFlags,
-  context: CommandEnvironment,
-  watch: VerifyRequest['watch'],
-): Promise<VerifiedProject> {
+function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<VerifiedProject> {
   const { cache, record, tier, config, only, jar } = flags;
   const { cwd, progress: sink, environment, signal } = context;
   rejectConflictingFlags(flags);
   const request: VerifyRequest = {
     signal,
-    watch,
+    inputs: context.inputs,
     pictures: flags.reporter?.some(({ kind }) => kind === 'html') ?? false,
     cache,
     record,

@@ -9,20 +9,12 @@
 import { relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import type { WatchedFiles } from '../../../base/io/watchedFiles.ts';
-import { exitCodes } from '../../../base/verdict/exitCodes.ts';
+import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
-import type { InputListener } from '../../../project/config/inputListener.ts';
-import { taskError } from '../../../project/tasks/taskError.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
-import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
-import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 import { printOutcome } from '../../reporters/reporters.ts';
 import type { CommandEnvironment, CommandFlags } from '../command.ts';
-import { reportingFlagModels } from '../flagModels.ts';
-import { continueInNewProcess, findPredecessor } from './newProcess.ts';
-import { WatchedInputs } from './watchedInputs.ts';
 
 export interface WatchContext extends CommandEnvironment {
   /** Writes to stdout. */
@@ -32,7 +24,16 @@ export interface WatchContext extends CommandEnvironment {
 
 /** Its signal is aborted by an edit too, after which `print` prints nothing. */
 export interface WatchedRun extends WatchContext {
-  readonly inputs: InputListener;
+  /** What has changed since the previous run began. */
+  readonly edits: readonly string[];
+  /** Takes the files and folders that the run reads. */
+  readonly watch: (paths: readonly string[]) => void;
+}
+
+export interface RunResult {
+  readonly text: string;
+  /** Makes it the result of the whole command. */
+  readonly end: () => Outcome;
 }
 
 export interface WatchedCommand {
@@ -40,13 +41,11 @@ export interface WatchedCommand {
   /** What the last line says is no longer watched. */
   readonly subject: string;
   readonly flags: Partial<CommandFlags>;
-  readonly run: (context: WatchedRun) => Promise<Outcome>;
+  readonly run: (context: WatchedRun) => Promise<RunResult>;
   /** Precedes each result. */
   readonly heading?: string;
   /** Prepares for the first edit. */
   readonly warmUp?: () => Promise<void>;
-  /** Ends the threads that `run` keeps for the next run. */
-  readonly closeWorkers?: () => Promise<void>;
 }
 
 const pollMsMin = 40;
@@ -56,33 +55,17 @@ const pollShare = 0.02;
 const quietMs = 20;
 
 /** Runs until the context's signal is aborted. */
-export async function watchCommand(command: WatchedCommand, given: WatchContext): Promise<Outcome> {
+export async function watchCommand(
+  command: WatchedCommand,
+  context: WatchContext,
+): Promise<Outcome> {
   const { json, reporter = [] } = command.flags;
   if (json || reporter.some(({ kind }) => kind !== 'text'))
     throw new UsageError('flags', '--watch prints text only', 'Remove --json and --reporter.');
-  const predecessor = await findPredecessor();
-  const signal = AbortSignal.any([given.signal, ...(predecessor ? [predecessor.signal] : [])]);
-  const inputs = new WatchedInputs();
-  inputs.watched.add(predecessor?.paths ?? []);
-  const releaseParser = keepParser();
-  try {
-    const ending = await runOnEachChange(command, inputs, { ...given, signal });
-    if (ending !== undefined) return ending;
-  } finally {
-    await Promise.all([releaseParser(), command.closeWorkers?.()]);
-  }
-  return continueInNewProcess(inputs.watched.paths, predecessor, signal);
-}
-
-/** Returns undefined if a new process must continue. */
-async function runOnEachChange(
-  command: WatchedCommand,
-  inputs: WatchedInputs,
-  context: WatchContext,
-): Promise<Outcome | undefined> {
-  const { watched } = inputs;
+  const watched = new WatchedFiles();
   for (let isFirst = true; ; isFirst = false) {
-    inputs.beginRun();
+    const edits = [...watched.changed];
+    watched.beginReading();
     const edited = new AbortController();
     const stop = (): void => edited.abort();
     context.signal.addEventListener('abort', stop);
@@ -91,27 +74,20 @@ async function runOnEachChange(
     const print = (text: string): void => {
       if (!edited.signal.aborted) context.print(text);
     };
-    const runContext = { ...context, signal: edited.signal, print, inputs };
-    const outcome = await runOnce(command, runContext);
-    watched.scan();
+    const watch = (paths: readonly string[]): void => watched.add(paths);
+    const result = await command.run({ ...context, signal: edited.signal, print, edits, watch });
+    watched.endReading();
     if (watched.changed.size > 0 || watched.paths.length === 0) stop();
     // Nothing that the user could edit would correct the command line.
-    if (watched.paths.length === 0) return outcome;
-    // A module that this process has kept may refuse a second load of its importer, as a registry does.
-    if (!isFirst && inputs.leavesState && outcome.exitCode === exitCodes.usage) {
-      stop();
-      return context.signal.aborted ? stoppedWatching(command) : undefined;
-    }
-    if (!edited.signal.aborted) await printResult(command, outcome, runContext);
+    if (watched.paths.length === 0 && !context.signal.aborted) return result.end();
+    print(`${command.heading ?? ''}${result.text}watching for changes; press Ctrl-C to stop\n\n`);
     if (isFirst && !edited.signal.aborted) await command.warmUp?.();
-    if (inputs.leavesState) await command.closeWorkers?.();
     await changed;
     context.signal.removeEventListener('abort', stop);
     if (context.signal.aborted) return stoppedWatching(command);
     do await sleep(quietMs);
     while (watched.scan());
     context.print(terminalText(changeLine(watched, context.cwd)));
-    if (inputs.needsNewProcess) return undefined;
   }
 }
 
@@ -125,24 +101,16 @@ async function untilChanged(watched: WatchedFiles, signal: AbortSignal): Promise
   }
 }
 
-function runOnce({ name, flags, run }: WatchedCommand, context: WatchedRun): Promise<Outcome> {
-  return reportingFlagModels(context.cwd, context.modelFlags, (modelFlags) =>
-    run({ ...context, modelFlags }),
-  )
-    .then((outcome) => withExploreCommands(outcome, context))
-    .catch((error: unknown) => errorOutcome(taskError(name, error), flags.debug));
-}
-
-async function printResult(
-  { flags, heading = '' }: WatchedCommand,
+export async function resultOf(
   outcome: Outcome,
-  { print, isTTY, environment }: WatchedRun,
-): Promise<void> {
-  const sink = { write: print, isTTY };
-  print(heading);
+  { flags }: Pick<WatchedCommand, 'flags'>,
+  { isTTY, environment }: WatchContext,
+): Promise<RunResult> {
+  let text = '';
+  const sink = { write: (part: string) => void (text += part), isTTY };
   const sinks = { stdout: sink, stderr: sink, environment };
   await printOutcome(outcome, flags.reporter ?? [], sinks, { ...flags, isWatching: true });
-  print('watching for changes; press Ctrl-C to stop\n\n');
+  return { text, end: () => outcome };
 }
 
 function changeLine({ changed }: WatchedFiles, cwd: string): string {

@@ -1,10 +1,11 @@
 /** Implements `bisim replay --watch`. */
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { closeReusedWorkers } from '../../../checks/replay/shards/shardPool.ts';
+import { prestartShardWorker } from '../../../checks/replay/shards/shardPool.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import type { ReplayFlags } from '../replay.ts';
 import { runReplay } from '../runReplay.ts';
-import { watchCommand, type WatchContext } from './watchCommand.ts';
+import { watchCode } from './watchCode.ts';
+import type { WatchContext } from './watchCommand.ts';
 
 export async function watchReplay(
   words: readonly string[],
@@ -15,14 +16,14 @@ export async function watchReplay(
     const message = '--watch cannot be combined with --save-test or --save-config';
     throw new UsageError('flags', message, 'Save the file in a run without --watch.');
   }
-  return watchCommand(
+  return watchCode(
     {
       name: 'replay',
       subject: words[0] ?? 'the replay',
       flags,
       // The search for consequences would delay a failure by seconds.
       run: (each) => runReplay(words, { ...flags, consequences: false }, each),
-      closeWorkers: closeReusedWorkers,
+      prepare: prestartShardWorker,
     },
     context,
   );

@@ -8,6 +8,7 @@ import { resolveWorkerPath } from '../../../project/tasks/workerPool.ts';
 import { defaultStepMs } from '../../../checks/replay/running/callTimeLimit.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { registerForCleanup, killGroup } from '../../../tla/tlc/children.ts';
+import { conditionFlags } from '../../../base/userCode/nodeOptions.ts';
 import { watch } from '../../../tla/tlc/watchdog.ts';
 import type {
   Call,
@@ -126,7 +127,7 @@ class HostProcess {
     const child = (this.#child = fork(resolveWorkerPath('bindingHost.js', import.meta.url), {
       cwd,
       detached: process.platform !== 'win32',
-      execArgv: [],
+      execArgv: conditionFlags(),
       serialization: 'advanced',
       // The code's output goes to stderr, because stdout is reserved for the report.
       stdio: ['ignore', 2, 2, 'ipc'],

@@ -12,7 +12,7 @@ import {
 } from '../../../project/config/specFiles.ts';
 import { commandWords } from '../../../checks/replay/adapter/commandWords.ts';
 import { codeClosure } from '../../../base/userCode/codeClosure.ts';
-import { specClosure } from '../../../tla/modules/specClosure.ts';
+import { modelSources } from '../../../project/config/modelSources.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { formatCfg, parseCfg } from '../../../tla/spec/cfg.ts';
 import { readCfgText } from '../../../tla/tlc/cfgText.ts';
@@ -97,7 +97,7 @@ async function findFiles(
     ...(cfg && { cfg }),
   };
   const found = await findSpec(request);
-  onFiles?.([found.cfg ?? found.module, ...specClosure(found.module, found.libraryPaths).files]);
+  onFiles?.(modelSources(found));
   const files = await specFiles(request);
   return { ...files, libraryPaths: [...new Set(files.libraryPaths)] };
 }

@@ -31,23 +31,20 @@ const graph = graphOf({
 const facts = { constants: {}, parameterNames: { Flip: [] }, boundedLeaves: false };
 
 /** Replays a binding that calls the function `run` of the file with each of the inputs. */
-async function measure(file: string, inputs = [0, 1], reusesThread = true): Promise<MeasuredCheck> {
+async function measure(file: string, inputs = [0, 1]): Promise<MeasuredCheck> {
   project.write({
     'flip.ts': `import { run } from './${file}';
 for (const n of [${inputs.join()}]) try { await run(n); } catch {}
 export default { name: 'flip', spec: 'Flip.tla', init: () => ({ on: false }), view: (s) => s ?? 0,
   actions: { Flip: ({ on }) => ({ on: !on }) } };`,
   });
-  return replayFlip(reusesThread);
+  return replayFlip();
 }
 
-async function replayFlip(
-  reusesThread = true,
-  settings = replaySettings(),
-): Promise<MeasuredCheck> {
+async function replayFlip(settings = replaySettings()): Promise<MeasuredCheck> {
   const path = join(project.root, 'flip.ts');
   const { signal } = new AbortController();
-  const request = { path, settings, signal, timeoutMs: 120_000, reusesThread };
+  const request = { path, settings, signal, timeoutMs: 120_000 };
   const { verdict, code } = await replay({ graph, facts }, request);
   expect(verdict).toBe('ok');
   return { entry: path, folders: [], code: code! };
@@ -106,15 +103,10 @@ it.each([
   ],
   ['b.mjs', `\uFEFF${branches}`],
   ['c.cjs', `${branches.replace('export ', '').replaceAll('\n', '\r\n')}\nexports.run = run;`],
-])(
-  'finds the unrun branches of %s, also in a reused thread',
-  { tags: 'full' },
-  async (file, source) => {
-    project.write({ [file]: source });
-    expectMarkedLines(await measure(file), source);
-    expectMarkedLines(await measure(file), source);
-  },
-);
+])('finds the unrun branches of %s', { tags: 'full' }, async (file, source) => {
+  project.write({ [file]: source });
+  expectMarkedLines(await measure(file), source);
+});
 
 it.each([
   [
@@ -237,7 +229,7 @@ it("bypasses Node's compile cache", { tags: 'full' }, async () => {
   const source = `if (process.env.NODE_COMPILE_CACHE) throw new Error('cached');\n${branches}`;
   project.write({ 'kept.mjs': source });
   vi.stubEnv('NODE_COMPILE_CACHE', join(project.root, 'compiled'));
-  expectMarkedLines(await measure('kept.mjs', [0, 1], false), source);
+  expectMarkedLines(await measure('kept.mjs'), source);
 });
 
 it(
@@ -246,7 +238,7 @@ it(
   async () => {
     project.write({ 'other.ts': branches });
     vi.stubEnv('NODE_V8_COVERAGE', join(project.root, 'coverage'));
-    expectMarkedLines(await measure('other.ts', [0, 1], false), branches);
+    expectMarkedLines(await measure('other.ts'), branches);
     expect(existsSync(join(project.root, 'coverage'))).toBe(false);
   },
 );
@@ -376,7 +368,7 @@ const start = () => new Lamp({ limit: 2 });
 export default { name: 'flip', spec: 'Flip.tla', overlap: false, start, observe: ({ on }) => ({ on }),
   actions: { Flip: (lamp) => { ${flip} } } };`,
     });
-    return replayFlip(true, replaySettings({ mode: 'walk', steps: 2_000 }));
+    return replayFlip(replaySettings({ mode: 'walk', steps: 2_000 }));
   };
   const plain = await measureWith('lamp.flip();');
   expectMarkedLines(plain, source);

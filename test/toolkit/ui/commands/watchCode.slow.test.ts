@@ -138,36 +138,41 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     expect(await watcher.exited).toBe(130);
   });
 
-  it('does not let a removed polyfill outlast its run', { tags: 'full' }, async () => {
-    const use = 'export const written = (c: any): string => c.same();';
-    const polyfill = '(String.prototype as any).same = function () { return `${this}`; };';
-    const project = createProject({ 'src/helper.ts': `${polyfill}\n${use}` });
+  it('gives a run nothing of the globals, environment and packages of an earlier one', async () => {
+    const use = `import { memory } from 'memory';
+      const kept = [globalThis, process.env, memory] as any[];
+      export const written = (c: string) => (kept.some((each) => each.isSet) ? c : 'none');`;
+    const project = createProject({
+      'node_modules/memory/package.json': '{"type":"module","main":"index.js"}',
+      'node_modules/memory/index.js': 'export const memory = {};',
+      'src/helper.ts': `${use}\nfor (const each of kept) each.isSet = 'yes';`,
+    });
     const watcher = startWatching(project, commands.replay);
     expect((await watcher.result()).verdict).toBe('ok');
     project.write({ 'src/helper.ts': use });
     expect((await watcher.result()).verdict).toBe('FAILED');
   });
 
-  it('gives a package no memory of an earlier run', async () => {
-    const use = "import { enable, copy } from 'copier';\nexport const written = copy;\n";
+  it('runs the next version of a preloaded module, and of one with a computed name', async () => {
     const project = createProject({
-      'node_modules/copier/package.json': '{"type":"module","main":"index.js"}',
-      'node_modules/copier/index.js': `let isEnabled = false;
-        export function enable() {
-          if (isEnabled) throw new Error('already enabled');
-          isEnabled = true;
-        }
-        export const copy = (value) => (isEnabled ? value : 'none');`,
-      'src/helper.ts': `${use}enable();`,
+      'specs/mutants.json': '[]',
+      'setup/preload.cjs': "process.env.SUFFIX ??= '';",
+      'lazy/prefix.cjs': "module.exports = '';",
+      'src/helper.ts': `export const written = (c: string) =>
+        require(['..', 'lazy', 'prefix.cjs'].join('/')) + c + process.env.SUFFIX;`,
     });
-    const args = ['replay', 'test/register.ts', '--config', 'specs/MCRegister.cfg'];
-    const watcher = startWatching(project, [...args, '--checker', 'engine']);
+    const environment = { NODE_OPTIONS: '--require ./setup/preload.cjs' };
+    const watcher = startWatching(project, commands.verify, environment);
     const verdicts = [(await watcher.result()).verdict];
-    for (const text of [`${use}enable(); // Once.`, use]) {
-      project.write({ 'src/helper.ts': text });
+    for (const edit of [
+      { 'setup/preload.cjs': "process.env.SUFFIX ??= '!';" },
+      { 'setup/preload.cjs': "process.env.SUFFIX ??= '';" },
+      { 'lazy/prefix.cjs': "module.exports = '!';" },
+    ]) {
+      project.write(edit);
       verdicts.push((await watcher.result()).verdict);
     }
-    expect(verdicts).toEqual(['ok', 'ok', 'FAILED']);
+    expect(verdicts).toEqual(['ok', 'FAILED', 'ok', 'FAILED']);
   });
 
   it('cancels a run that an edit has outdated', async () => {
@@ -186,7 +191,7 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     const watcher = startWatching(project, commands.verify);
     expect((await watcher.result()).stderr).toMatch(/So far: every check has passed[^]*killed/);
     project.write({ 'specs/Notes.tla': '---- MODULE Notes ----\n====\n' });
-    expect((await watcher.result()).stdout).toContain('all from the cache');
+    expect((await watcher.result()).stdout).toContain('unchanged');
   });
 
   it.for([

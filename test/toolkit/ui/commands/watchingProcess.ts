@@ -5,8 +5,12 @@ import type { ToyProject } from '../../toyProject.ts';
 
 const resultEnd = /^(ok|FAILED|INCONCLUSIVE|ERROR): .*\nwatching for changes.*\n\n$/m;
 
-export function startWatching(project: ToyProject, args: readonly string[]) {
-  const child = project.start([...args, '--watch']);
+export function startWatching(
+  project: ToyProject,
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv = {},
+) {
+  const child = project.start([...args, '--watch'], environment);
   onTestFinished(() => void child.kill('SIGKILL'));
   let [stdout, stderr] = ['', ''];
   child.stdout!.on('data', (chunk: Buffer) => (stdout += chunk.toString()));

@@ -99,7 +99,12 @@ describe.skipIf(!hasJava)('a binding that is given by its path', () => {
   });
 });
 
-it('watches the sources and the spec of a binding that a test names', () => {
-  const { code } = bisimPlugin().transform(files['path.test.js'], file('path.test.js'))!;
-  expect(code.match(/\w+\.\w+(?=\?raw)/g)).toEqual(['broken.js', 'Dial.tla', 'positions.js']);
+it('watches the sources and the spec of a binding that a test names', async () => {
+  const { code } = (await bisimPlugin().transform(files['path.test.js'], file('path.test.js')))!;
+  expect(code.match(/\w+\.\w+(?=\?raw)/g)).toEqual([
+    'Dial.cfg',
+    'Dial.tla',
+    'broken.js',
+    'positions.js',
+  ]);
 });

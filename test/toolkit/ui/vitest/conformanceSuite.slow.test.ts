@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toolConfigFiles } from '../../../../conformance/ui/commands/init/projectSetup.ts';
 import { readTemplate } from '../../../../conformance/ui/commands/init/templates.ts';
+import { SourceTree } from '../../base/userCode/sourceTree.ts';
 import { exampleFiles } from '../../lockExample.ts';
 import { bisimPlugin } from '../../../../conformance/vitest.ts';
 import { hasJava } from '../../tlcPresent.ts';
@@ -269,18 +270,33 @@ describe('bisimPlugin', () => {
   const { transform } = bisimPlugin();
   const binding = join(repository, 'test/toolkit/examples/lock/binding.ts');
 
-  it("makes a binding module depend on its spec, the spec's modules and its cfg", () => {
-    const transformed = transform(readFileSync(binding, 'utf8'), binding)?.code ?? '';
-    const added = transformed.split('\n').filter((line) => line.endsWith('?raw";'));
-    const imports = added.map((line) => /\w+\.\w+(?=\?)/.exec(line)?.[0]);
-    expect(imports).toEqual(['Lock.cfg', 'Lock.tla']);
+  it('makes a binding depend on all files of its model, without running the config here', async () => {
+    const tree = new SourceTree({
+      'bisim.config.js': `process.env.LOADED_CONFIG = 'yes';
+        module.exports = { specDirectories: [{ specs: 'specs' }], libraries: ['shared'] };`,
+      'shared/Limits.tla': '---- MODULE Limits ----\n====',
+      'own/Steps.tla': '---- MODULE Steps ----\n====',
+      'specs/Count.tla': '---- MODULE Count ----\nEXTENDS Limits, Steps\n====',
+      'specs/Count.toolbox/Count___Small.launch': '<launchConfiguration></launchConfiguration>',
+    });
+    const code = `defineBinding({
+      spec: 'specs/Count', model: 'specs/Count.toolbox/Count___Small.launch', libraries: ['own'] })`;
+    const transformed = await transform(code, tree.path('binding.ts'));
+    expect(transformed?.code.match(/[\w.]+(?=\?raw)/g)).toEqual([
+      'bisim.config.js',
+      'Steps.tla',
+      'Limits.tla',
+      'Count.tla',
+      'Count___Small.launch',
+    ]);
+    expect(process.env['LOADED_CONFIG']).toBeUndefined();
   });
 
-  it('leaves other modules unchanged', () => {
-    expect(transform("export const spec = 'specs/Lock.tla';", binding)).toBeUndefined();
-    expect(transform("defineBinding({ spec: 'specs/Nothing.tla' })", binding)).toBeUndefined();
-    expect(
-      transform("defineBinding({ spec: 'Lock.tla' })", '/x/node_modules/y.js'),
-    ).toBeUndefined();
+  it.for([
+    ["export const spec = 'specs/Lock.tla';", binding],
+    ["defineBinding({ spec: 'specs/Nothing.tla' })", binding],
+    ["defineBinding({ spec: 'Lock.tla' })", '/x/node_modules/y.js'],
+  ] as const)('adds nothing to %s', async ([code, path]) => {
+    expect(await transform(code, path)).toBeUndefined();
   });
 });

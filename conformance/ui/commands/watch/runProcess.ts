@@ -1,0 +1,71 @@
+/**
+ * One run of a watching command, in a process that has the watcher's command line. A new thread would
+ * still share the time zone, the working directory and the native add-ons with earlier runs.
+ */
+import { fork, type ChildProcess } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { stopGraceMs } from '../../library/ownProcess.ts';
+import { runVariable, type RunMessage, type RunOrder } from './watcherLink.ts';
+
+export interface RunEnd {
+  /** Null if the process was killed, or did not start. */
+  readonly exitCode: number | null;
+  readonly output: string;
+  /** The files whose edit may affect any check. */
+  readonly settings: readonly string[];
+}
+
+const startEnvironmentPath = '/proc/self/environ';
+
+/** A preloaded module may have changed `process.env`. Only Linux tells what it was before. */
+function startEnvironment(): NodeJS.ProcessEnv {
+  if (!existsSync(startEnvironmentPath)) return process.env;
+  // oxlint-disable-next-line project/no-lenient-text -- Node decodes `process.env` in the same way.
+  const entries = readFileSync(startEnvironmentPath, 'utf8').matchAll(/([^\0=]+)=([^\0]*)/g);
+  return Object.fromEntries([...entries].map(([, name, value]) => [name!, value]));
+}
+
+export class RunProcess {
+  readonly #child: ChildProcess;
+  readonly #ended: Promise<number | null>;
+
+  /** The process loads the toolkit, and then waits for `run`. */
+  constructor() {
+    const [, script, ...args] = process.argv;
+    const child = fork(script!, args, { env: { ...startEnvironment(), [runVariable]: '1' } });
+    this.#child = child;
+    this.#ended = new Promise((resolve) => {
+      child.on('close', resolve).on('error', () => resolve(null));
+    });
+  }
+
+  get isAlive(): boolean {
+    return this.#child.connected;
+  }
+
+  async run(
+    order: RunOrder,
+    watch: (paths: readonly string[]) => void,
+    signal: AbortSignal,
+  ): Promise<RunEnd> {
+    let output = '';
+    const settings: string[] = [];
+    this.#child.on('message', (message: RunMessage) => {
+      if ('paths' in message) watch(message.paths);
+      else if ('settings' in message) settings.push(...message.settings);
+      else if ('output' in message) output += message.output;
+    });
+    if (signal.aborted) void this.stop();
+    else this.#child.send(order, () => undefined);
+    signal.addEventListener('abort', () => void this.stop(), { once: true });
+    const exitCode = await this.#ended;
+    return { exitCode, output, settings };
+  }
+
+  async stop(): Promise<void> {
+    this.#child.kill('SIGTERM');
+    const timer = setTimeout(() => this.#child.kill('SIGKILL'), stopGraceMs);
+    await this.#ended;
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * `--watch` for a command that runs the user's code. The watcher starts the same command again for each
+ * run, ahead of the edit. That process prepares itself, waits for its order, and then does what the
+ * command does without `--watch`.
+ *
+ * Invariant: no process loads the user's code for more than one run, or before the order for it.
+ */
+import { once } from 'node:events';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { isProjectFile } from '../../../base/userCode/codeClosure.ts';
+import { collectLoadedFiles } from '../../../base/userCode/loadedFiles.ts';
+import { environmentFiles, preloadedModules } from '../../../base/userCode/nodeOptions.ts';
+import { packageEntry } from '../../../base/userCode/resolveImport.ts';
+import { exitCodes } from '../../../base/verdict/exitCodes.ts';
+import { warmUpCompiler, warmUpLoader } from '../../../project/binding/warmUpLoader.ts';
+import { noteSettings, type InputListener } from '../../../project/config/inputListener.ts';
+import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
+import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
+import type { CommandEnvironment } from '../command.ts';
+import { exitProcess } from '../processEnd.ts';
+import { RunProcess } from './runProcess.ts';
+import { resultOf, watchCommand } from './watchCommand.ts';
+import type { RunResult, WatchContext, WatchedCommand, WatchedRun } from './watchCommand.ts';
+import { inputListener } from './watchedInputs.ts';
+import { watcherLink, type RunOrder } from './watcherLink.ts';
+
+export interface CodeCommand extends Pick<WatchedCommand, 'name' | 'subject' | 'flags'> {
+  /** Does what it can for `run` without reading a file of the project. */
+  readonly prepare?: () => void;
+  readonly run: (context: CommandEnvironment, order: RunOrder) => Promise<Outcome>;
+}
+
+export function watchCode(command: CodeCommand, context: WatchContext): Promise<Outcome> {
+  return watcherLink === undefined ? watch(command, context) : runWhenOrdered(command, context);
+}
+
+async function watch(command: CodeCommand, context: WatchContext): Promise<Outcome> {
+  // Node reads these as soon as a process starts, which must then be after the edit.
+  const canStartEarly = preloadedModules().length === 0 && environmentFiles().length === 0;
+  let next: RunProcess | undefined;
+  let isRerun = false;
+  const knownSettings = new Set<string>();
+  const run = async (each: WatchedRun): Promise<RunResult> => {
+    const current = next?.isAlive ? next : new RunProcess();
+    if (each.edits.some((path) => knownSettings.has(path))) isRerun = false;
+    const { exitCode, output, settings } = await current.run({ isRerun }, each.watch, each.signal);
+    for (const path of settings) knownSettings.add(path);
+    next = canStartEarly && !context.signal.aborted ? new RunProcess() : undefined;
+    if (exitCode === null || output === '') return resultOf(crashOf(command), command, each);
+    // An error may have ended the run before its checks.
+    isRerun ||=
+      !each.signal.aborted && exitCode !== exitCodes.usage && exitCode !== exitCodes.environment;
+    const end = (): never => {
+      context.progress.write(output);
+      return exitProcess(exitCode);
+    };
+    return { text: output, end };
+  };
+  try {
+    return await watchCommand({ ...command, run }, context);
+  } finally {
+    await next?.stop();
+  }
+}
+
+const crashOf = ({ name }: CodeCommand): Outcome =>
+  errorOutcome({
+    what: name,
+    exit: 'environment',
+    message: 'the process of the run ended without a result',
+    next: 'Run the command without --watch to see why.',
+  });
+
+async function runWhenOrdered(command: CodeCommand, context: WatchContext): Promise<Outcome> {
+  const link = watcherLink!;
+  const { signal } = context;
+  const inputs = inputListener(
+    (paths) => link.send({ paths }),
+    (settings) => link.send({ settings }),
+  );
+  const releaseParser = keepParser();
+  const takeLoadedFiles = collectLoadedFiles();
+  try {
+    command.prepare?.();
+    await warmUpLoader();
+    warmUpCompiler();
+    if (!signal.aborted) await Promise.race([link.order, once(signal, 'abort')]);
+    signal.throwIfAborted();
+    notePreloads(inputs, context.cwd);
+    return await command.run({ ...context, inputs }, await link.order);
+  } finally {
+    const loaded = takeLoadedFiles();
+    inputs.files(loaded);
+    // `verify --changed` does not know which check has loaded JSON by a computed name.
+    inputs.settings(loaded.filter((path) => path.endsWith('.json')));
+    await releaseParser();
+  }
+}
+
+function notePreloads(inputs: InputListener, cwd: string): void {
+  inputs.settings(environmentFiles().map((path) => resolve(cwd, path)));
+  for (const name of preloadedModules()) {
+    if (name.startsWith('data:') || name.startsWith('node:')) continue;
+    const path = packageEntry(cwd, name.startsWith('file:') ? fileURLToPath(name) : name);
+    if (path !== undefined && isProjectFile(path)) noteSettings(inputs, path);
+  }
+}
