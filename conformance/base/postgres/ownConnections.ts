@@ -76,8 +76,9 @@ function isSentBy(file: string, { site = {} }: Use): boolean {
   return line.startsWith(`${file}:`);
 }
 
+/** Work that a store has deferred is no set-up, so it cannot open the real database. */
 const mayBeOfExternalStore = (code: LoadedCode, use: Use): boolean =>
-  code.admitAsExternal(use.address(), (file) => isSentBy(file, use));
+  code.admitAsExternal(use.address(), (file) => !isBegunByExternalStore() && isSentBy(file, use));
 
 /**
  * An external store on PostgreSQL may defer its statements, as to a timer. Such work may also be that of

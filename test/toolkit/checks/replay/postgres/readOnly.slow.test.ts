@@ -161,7 +161,7 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     const sql = postgres(server().url, { max: 1, onnotice: swallow });
     const remove = (n: number) => sql`DELETE FROM notes WHERE n = ${n}`.catch(swallow);
     await remove(0);
-    await expect(inSchema(() => remove(7))).rejects.toThrow('its statement may write');
+    await expect(inSchema(() => remove(7))).rejects.toThrow('it was stopped');
   });
 
   it.each([
