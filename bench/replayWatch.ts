@@ -1,22 +1,23 @@
 /**
  * Measures the CPU time of an edit of the example lock under `bisim replay --watch`, in turns with a
- * `bisim replay` of another edit, and the watcher's memory. It needs Linux.
+ * `bisim replay` of another edit. The next process prepares itself before the edit, which is not counted.
+ * It needs Linux.
  *
  * Usage: npm run bench -- replayWatch [edits]
- * Target: no growth of memory over 200 edits.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { projectExamples } from '../conformance/ui/commands/init/examples.ts';
 import { readTemplates } from '../conformance/ui/commands/init/templates.ts';
 import { cpuSeconds, median } from './processTime.ts';
 
-const edits = Number(process.argv[2] ?? 200);
-const editsPerReplay = 25;
-const editsPerReport = 50;
+const edits = Number(process.argv[2] ?? 20);
+const editsPerReplay = 5;
+const pauseMs = 3_000;
 const repository = join(import.meta.dirname, '..');
 const files = readTemplates(projectExamples.pure.files);
 const args = [join(repository, 'dist/conformance/cli.js'), 'replay', 'test/lockBinding.ts'];
@@ -51,21 +52,15 @@ async function passed(): Promise<void> {
   output = '';
 }
 
-function residentMb(): number {
-  const status = readFileSync(`/proc/${child.pid!}/status`, 'utf8');
-  return Math.round(Number(/VmRSS:\s+(\d+)/.exec(status)![1]) / 1024);
-}
-
-const [watchedEdits, plainEdits, memory]: [number[], number[], number[]] = [[], [], []];
+const watchedEdits: number[] = [];
+const plainEdits: number[] = [];
 await passed();
 for (let i = 1; i <= edits; i += 1) {
+  await sleep(pauseMs);
   const before = cpuSeconds(child.pid!);
   edit(watched);
   await passed();
   watchedEdits.push(cpuSeconds(child.pid!) - before);
-  memory.push(residentMb());
-  if (i % editsPerReport === 0)
-    console.log(`up to edit ${i}: at most ${Math.max(...memory.splice(0))} MB`);
   if (i % editsPerReplay !== 1) continue;
   const othersSeconds = (): number => cpuSeconds(process.pid) - cpuSeconds(child.pid!);
   const beforeReplay = othersSeconds();

@@ -4,8 +4,11 @@
  */
 import { preferBundle } from '../../base/installation/bundle.ts';
 import { compile } from '../../base/userCode/compiler/compile.ts';
+import { findImports } from '../../base/userCode/compiler/findImports.ts';
 
-export const sampleSource = `import { limit, type Item } from './items.ts';
+/** V8 compiles a function to machine code only after several calls. */
+const compilerRounds = 8;
+const sampleSource = `import { limit, type Item } from './items.ts';
 export interface Queue { readonly items: readonly Item[]; readonly owner?: string }
 export const empty: Queue = { items: [] };
 export function push(queue: Queue, item: Item): Queue | undefined {
@@ -22,12 +25,18 @@ export class Store<T> {
 }`;
 
 export async function warmUpLoader(): Promise<void> {
-  await import('jiti');
+  const { createJiti } = await import('jiti');
+  createJiti(import.meta.url, { fsCache: false }).esmResolve('jiti');
   await import(preferBundle(new URL('../../index.js', import.meta.url)).href);
 }
 
-export function warmUpCompiler(): void {
+export async function warmUpCompiler(): Promise<void> {
+  const { sourceBlocks } = await import('../../base/codeCoverage/sourceBlocks.ts');
   const semantics = { useDefineForClassFields: true };
-  const source = sampleSource;
-  compile({ path: 'sample.ts', source, isAsync: true, semantics, exportsDeclarations: false });
+  const path = 'sample.ts';
+  for (let round = 0; round < compilerRounds; round += 1) {
+    findImports(path, sampleSource);
+    compile({ path, source: sampleSource, isAsync: true, semantics, exportsDeclarations: false });
+    sourceBlocks(sampleSource, '.ts');
+  }
 }

@@ -6,12 +6,16 @@
  * Invariant: no process loads the user's code for more than one run, or before the order for it.
  */
 import { once } from 'node:events';
-import { resolve } from 'node:path';
+import { extname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { cachedBlocks } from '../../../base/codeCoverage/probes.ts';
+import { readText } from '../../../base/io/utf8.ts';
 import { isProjectFile } from '../../../base/userCode/codeClosure.ts';
 import { collectLoadedFiles } from '../../../base/userCode/loadedFiles.ts';
 import { environmentFiles, preloadedModules } from '../../../base/userCode/nodeOptions.ts';
+import { isTypeScript } from '../../../base/userCode/projectBuild.ts';
 import { packageEntry } from '../../../base/userCode/resolveImport.ts';
+import { timerMsMax, withWatchdog } from '../../../base/userCode/watchdog.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import { warmUpCompiler, warmUpLoader } from '../../../project/binding/warmUpLoader.ts';
 import { noteSettings, type InputListener } from '../../../project/config/inputListener.ts';
@@ -45,7 +49,11 @@ async function watch(command: CodeCommand, context: WatchContext): Promise<Outco
   const run = async (each: WatchedRun): Promise<RunResult> => {
     const current = next?.isAlive ? next : new RunProcess();
     if (each.edits.some((path) => knownSettings.has(path))) isRerun = false;
-    const { exitCode, output, settings } = await current.run({ isRerun }, each.watch, each.signal);
+    const { exitCode, output, settings } = await current.run(
+      { isRerun, edits: each.edits },
+      each.watch,
+      each.signal,
+    );
     for (const path of settings) knownSettings.add(path);
     next = canStartEarly && !context.signal.aborted ? new RunProcess() : undefined;
     if (exitCode === null || output === '') return resultOf(crashOf(command), command, each);
@@ -85,11 +93,15 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
   try {
     command.prepare?.();
     await warmUpLoader();
-    warmUpCompiler();
+    await warmUpCompiler();
+    await withWatchdog(async () => {}, { timeoutMs: timerMsMax, activities: [] });
     if (!signal.aborted) await Promise.race([link.order, once(signal, 'abort')]);
     signal.throwIfAborted();
     notePreloads(inputs, context.cwd);
-    return await command.run({ ...context, inputs }, await link.order);
+    const order = await link.order;
+    // The run itself reports a file that cannot be read.
+    void Promise.allSettled(order.edits.filter(isTypeScript).map(prepareCoverage));
+    return await command.run({ ...context, inputs }, order);
   } finally {
     const loaded = takeLoadedFiles();
     inputs.files(loaded);
@@ -97,6 +109,11 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
     inputs.settings(loaded.filter((path) => path.endsWith('.json')));
     await releaseParser();
   }
+}
+
+/** This thread has the parser already. With the blocks in the cache, no worker needs to load it. */
+async function prepareCoverage(path: string): Promise<void> {
+  await cachedBlocks(readText(path), extname(path));
 }
 
 function notePreloads(inputs: InputListener, cwd: string): void {

@@ -6,6 +6,8 @@ export const runVariable = 'BISIM_WATCHED_RUN';
 export interface RunOrder {
   /** Whether an earlier run has come to its end, with the settings that still apply. */
   readonly isRerun: boolean;
+  /** The paths that have changed since the previous run. */
+  readonly edits: readonly string[];
 }
 
 export type RunMessage =
