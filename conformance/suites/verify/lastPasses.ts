@@ -35,6 +35,12 @@ interface CodeCheck {
   readonly path: string;
 }
 
+export interface UnchangedChecks {
+  readonly names: ReadonlySet<string>;
+  /** The real paths of their sources. */
+  readonly files: ReadonlySet<string>;
+}
+
 export class LastPasses {
   readonly #cache = new Cache({ folder: cacheFolder('results'), warn: () => undefined });
   readonly #project: Project;
@@ -63,15 +69,18 @@ export class LastPasses {
     this.#settings = JSON.stringify([config, gapPolicy, checker, tlc?.sha256, isLong]);
   }
 
-  /** The names of the selected checks whose files and settings are those of a recorded pass. */
-  async unchangedNames(): Promise<Set<string>> {
+  /** The selected checks whose files and settings are those of their last pass. */
+  async findUnchanged(): Promise<UnchangedChecks> {
     const names: string[] = [];
+    const files: string[] = [];
     for (const check of this.#checks) {
       const recorded = await this.#cache.getJson(this.#keyOf(check));
-      if (recorded !== undefined && recorded === (await this.#codeOf(check))?.version.hash)
-        names.push(...check.names);
+      const code = recorded === undefined ? undefined : await this.#codeOf(check);
+      if (code === undefined || code.version.hash !== recorded) continue;
+      names.push(...check.names);
+      files.push(...realFilesOf(code));
     }
-    return new Set(names);
+    return { names: new Set(names), files: new Set(files) };
   }
 
   /** Without `recordsPasses`, this only removes the records of the checks that did not pass. */
@@ -139,14 +148,19 @@ function hasPassed({ names }: CodeCheck, run: VerifyRun): boolean {
   return failedSubjects.every((subject) => others.some(({ name }) => name === subject));
 }
 
+const realFilesOf = ({ closure }: VersionedCode): string[] =>
+  versionedFiles(closure).map((file) => realpathSync(file));
+
 /** An action may import a file by a computed name, which only the coverage of its run shows. */
-function hasLoadedOtherSources({ path, closure }: VersionedCode, { code }: TaskResult): boolean {
+function hasLoadedOtherSources(versioned: VersionedCode, { code }: TaskResult): boolean {
   if (code === undefined) return false;
-  const known = new Set(versionedFiles(closure).map((file) => realpathSync(file)));
+  const known = new Set(realFilesOf(versioned));
   const root = resolve('.');
-  return Object.entries(relocate(code, realpathSync(path), root).files).some(([name, kind]) => {
-    const file = resolve(root, name);
-    // A build may have been shipped without its sources.
-    return isProjectFile(file) && !known.has(file) && (kind !== 'built' || existsSync(file));
-  });
+  return Object.entries(relocate(code, realpathSync(versioned.path), root).files).some(
+    ([name, kind]) => {
+      const file = resolve(root, name);
+      // A build may have been shipped without its sources.
+      return isProjectFile(file) && !known.has(file) && (kind !== 'built' || existsSync(file));
+    },
+  );
 }

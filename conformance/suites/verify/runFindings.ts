@@ -2,7 +2,9 @@
  * Gathers the findings of a whole `verify` run: those of its tasks, and those that only the run as a
  * whole can have, about mutants, negative controls, the project and the actions that no model reaches.
  */
+import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isProjectFile } from '../../base/userCode/codeClosure.ts';
 import { gapsOfAllModels } from '../../checks/modelCheck/sharedGaps.ts';
 import { hasBinding } from '../../project/config/bindModels.ts';
 import type { Project } from '../../project/config/project.ts';
@@ -25,6 +27,7 @@ import {
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
 import { bailGaps } from './bail.ts';
 import { directoryFindings, skipGaps } from './projectFindings.ts';
+import type { UnchangedChecks } from './lastPasses.ts';
 import { judgesSample } from './plan.ts';
 import type { TaskResult } from './task.ts';
 import { unreachedActions, type UnreachedAction } from './unreachedActions.ts';
@@ -44,6 +47,7 @@ export interface Run extends Checks {
   readonly project: Project;
   readonly results: readonly TaskResult[];
   readonly skipped: VerifyRun['skipped'];
+  readonly unchanged?: UnchangedChecks | undefined;
   readonly omitted: readonly OmittedTier[];
   readonly guards?: VerifyRun['guards'];
   readonly environment?: VerifyRun['environment'];
@@ -57,7 +61,7 @@ export interface Run extends Checks {
   readonly baselineGaps?: readonly Gap[];
 }
 
-type RunSoFar = Pick<Run, 'project' | 'results' | 'tier'>;
+type RunSoFar = Pick<Run, 'project' | 'results' | 'tier' | 'unchanged'>;
 
 /** Findings, with the problem of a failure that no check's result has. */
 interface Part extends Findings {
@@ -110,7 +114,12 @@ export function judgeRun(
 }
 
 /** Merges the coverage of the checks. No branch is left to the long tier. */
-export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<typeof judgeCode> {
+export function judgeRunCode({
+  project,
+  results,
+  tier,
+  unchanged,
+}: RunSoFar): ReturnType<typeof judgeCode> {
   const { root, models, races, clusters, directories } = project;
   const declared = [
     ...models.map((model) => {
@@ -135,7 +144,7 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
       subject: cluster.name,
     })),
   ];
-  let isPartial = false;
+  const missing: string[] = [];
   const checks = declared.flatMap<MeasuredCheck>(
     ({ name, file, isMeasured, folders, shards, tier: own, subject }) => {
       const runs = results.flatMap((result) => {
@@ -144,7 +153,7 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
       });
       const passed = runs.filter(({ hasFailed }) => !hasFailed);
       if (isMeasured && passed.length < shards && (own !== 'long' || tier === 'long'))
-        isPartial = true;
+        missing.push(name);
       const isSpecFree = races.some((each) => each.name === name);
       return runs.flatMap(({ code, hasFailed }) =>
         code
@@ -155,7 +164,19 @@ export function judgeRunCode({ project, results, tier }: RunSoFar): ReturnType<t
   );
   if (results.some(({ harnesses }) => harnesses?.length))
     checks.push({ entry: root, folders: [], code: notMeasured('the code runs in a harness') });
-  return judgeCode(checks, root, isPartial);
+  const judged = judgeCode(checks, root, missing.length > 0);
+  if (unchanged === undefined || !missing.every((name) => unchanged.names.has(name))) return judged;
+  // A check that `--changed` has skipped can reach only the files that it imports.
+  const isOnlyRunHere = ({ id, name = '', location }: Gap): boolean => {
+    const file = resolve(realpathSync(root), name);
+    const isSource = location !== undefined && isProjectFile(file) && existsSync(file);
+    return id === 'unrun-code' && isSource && !unchanged.files.has(file);
+  };
+  const reopened = ({ accepted: _, ...open }: Gap): Gap => open;
+  return {
+    ...judged,
+    gaps: judged.gaps.map((each) => (isOnlyRunHere(each) ? reopened(each) : each)),
+  };
 }
 
 const noFindings: Findings = { claims: [], gaps: [] };

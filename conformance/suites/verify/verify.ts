@@ -122,14 +122,15 @@ export async function verifyProject(
     });
     const passes = new LastPasses(project, loadedConfig.config, options, context);
     const skipsUnchanged = options.changed && options.cache && !options.record && !options.baseline;
-    const unchangedNames = skipsUnchanged ? await passes.unchangedNames() : undefined;
-    const request = { ...options, unchangedNames };
+    const unchanged = skipsUnchanged ? await passes.findUnchanged() : undefined;
+    const request = { ...options, unchangedNames: unchanged?.names };
     const completed = await runAll({ project, titles, options: request }, context, listener);
     checkConfigImport(config);
     const run = await summarizeWithBaseline(baselinePathOf(config), options.baseline, {
       project,
       titles,
       ...completed,
+      unchanged,
       guards: await judgeGuards(project, completed.results, recordedGuards, context),
       tier: options.tier,
       environment: {

@@ -125,9 +125,8 @@ describe('a binding without a spec', { timeout: 60_000 }, () => {
 describe('--changed', { timeout: 60_000 }, () => {
   const namesOf = ({ races = [] }: VerifyReport): string[] => races.map(({ name }) => name);
 
-  it('skips a pass, but no failure, and calls no branch of the skipped code unrun', async () => {
-    const races = [good, racy].map((each) => ({ ...each, code: ['src'] }));
-    const { bisim, verify, edit, read } = project({ races });
+  it('skips a pass but no failure, and establishes nothing about it', async () => {
+    const { bisim, verify, edit, read } = project({ races: [good, racy] });
     await verify();
     const failing = await verify('--changed');
     expect(namesOf(failing)).toEqual(['racy']);
@@ -136,7 +135,6 @@ describe('--changed', { timeout: 60_000 }, () => {
     edit('src/racy.ts', racyTake, atomicTake);
     const repaired = await verify('--changed');
     expect(repaired.verdict).toBe('ok');
-    expect(repaired.gaps!.filter(isOpen).map(({ id }) => id)).not.toContain('unrun-code');
     expect(repaired.claims!.map(({ subject }) => subject)).not.toContain('good');
 
     const reporters = ['--reporter', 'text', '--reporter', 'html=report.html'];
@@ -144,6 +142,20 @@ describe('--changed', { timeout: 60_000 }, () => {
     expect(exitCode).toBe(0);
     expect(stdout).toContain('no check was run');
     expect(read('report.html')).toContain('good, racy: unchanged since the last pass');
+  });
+
+  it('reports an unrun branch unless a skipped check imports its file', async () => {
+    const { verify, write, edit } = project({ races: [good, racy] });
+    write('src/shared.ts', 'export function pick(n: number) {\n  if (n) return 1;\n  return 0;\n}');
+    for (const [n, file] of ['src/atomic.ts', 'src/racy.ts'].entries())
+      write(file, `import { pick } from './shared.ts';\n${shop(`pick(${n});\n${atomicTake}`)}`);
+    await verify();
+    edit('src/atomic.ts', atomicTake, `if (!store) return 'closed';\n  ${atomicTake}`);
+    const report = await verify('--changed');
+    const unrun = report.gaps!.filter(({ id }) => id === 'unrun-code');
+    expect(namesOf(report)).toEqual(['good']);
+    expect(unrun.map(({ name }) => name)).toEqual(['src/atomic.ts', 'src/shared.ts']);
+    expect(unrun.filter(isOpen)).toMatchObject([{ name: 'src/atomic.ts' }]);
   });
 
   it('is the only way to skip code, and forgets a pass once the same files fail', async () => {
