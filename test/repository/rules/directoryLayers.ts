@@ -36,7 +36,7 @@ const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> =
     ['engine'],
     ['expression', 'smt', 'transitions'],
   ],
-  'conformance/project/': [['binding'], ['config', 'recording', 'tasks']],
+  'conformance/project/': [['binding'], ['tasks'], ['config', 'recording']],
   'conformance/checks/': [
     ['modelCheck', 'types'],
     ['prove', 'validate'],

@@ -16,7 +16,7 @@ afterAll(async () => {
 const requestHead = (...extraHeaders: string[]): string =>
   [
     'POST / HTTP/1.1',
-    'Host: here',
+    'Host: localhost',
     'Content-Type: application/x-amz-json-1.0',
     'X-Amz-Target: DynamoDB_20120810.ListTables',
     ...extraHeaders,
@@ -24,7 +24,7 @@ const requestHead = (...extraHeaders: string[]): string =>
   ].join('\r\n');
 const plainRequest = `${requestHead('Content-Length: 2')}{}`;
 const chunkedRequest = `${requestHead('Transfer-Encoding: chunked')}2\r\n{}\r\n0\r\n\r\n`;
-const healthRequest = 'GET /health HTTP/1.1\r\nHost: here\r\n\r\n';
+const healthRequest = 'GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n';
 const listTablesBody = '{"TableNames":[]}';
 const healthyBodyPrefix = '{"node":"endpoint","healthy":true,"reasons":[],"indexLagMs":0,';
 
