@@ -62,7 +62,7 @@ export function linkModule(
   context: LoadContext,
 ): Link {
   const { build, modules } = context;
-  const loader = withNodeConditions(running.require);
+  const loader = withNodeConditions(running.require, running.filename);
   const module = { filename: running.filename, exports: running.exports, require: loader };
   const filename = resolve(module.filename);
   const target = (specifier: string): string =>

@@ -31,6 +31,9 @@ const valuesOf = (...names: (keyof typeof options)[]): string[] =>
 
 export type ImportKind = 'import' | 'require';
 
+/** Those that the user has given with `--conditions`. */
+export const addedConditions = (): string[] => valuesOf('conditions');
+
 /** The conditions by which Node selects among `exports` and `imports`, for this kind of import. */
 export function nodeConditions(kind: ImportKind): string[] {
   const hasAddOns = !('no-addons' in ofVariable || 'no-addons' in ofCommandLine);
@@ -39,13 +42,13 @@ export function nodeConditions(kind: ImportKind): string[] {
     kind,
     ...(process.features.require_module ? ['module-sync'] : []),
     ...(hasAddOns ? ['node-addons'] : []),
-    ...valuesOf('conditions'),
+    ...addedConditions(),
   ];
 }
 
 /** The flags that make a child process resolve as this one does. */
 export const conditionFlags = (): string[] =>
-  valuesOf('conditions').map((name) => `--conditions=${name}`);
+  addedConditions().map((name) => `--conditions=${name}`);
 
 /** The paths and package names of the modules that Node has run before the program. */
 export const preloadedModules = (): string[] =>

@@ -5,8 +5,9 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type * as jiti from 'jiti';
 import { isFile } from '../io/isFile.ts';
+import { readText } from '../io/utf8.ts';
 import { packageNameOf, readManifestField } from './installedPackages.ts';
-import { nodeConditions, type ImportKind } from './nodeOptions.ts';
+import { addedConditions, nodeConditions, type ImportKind } from './nodeOptions.ts';
 
 /** The file extensions that jiti and Node try when they resolve an import. */
 const extensions = ['js', 'mjs', 'cjs', 'ts', 'tsx', 'mts', 'cts', 'mtsx', 'ctsx', 'json', 'node'];
@@ -58,17 +59,33 @@ export function packageEntry(
   return path && isFile(path) ? realpathSync(path) : undefined;
 }
 
+/** If the file that a condition selects is missing, jiti would run the package's default instead. */
+function rejectMissingTarget(importer: string, name: string): void {
+  if (addedConditions().length === 0 || name.startsWith('.')) return;
+  try {
+    createRequire(resolve(importer)).resolve(name);
+  } catch (error) {
+    // Node names the package.json only if it has selected a target.
+    const { code, path } = error as NodeJS.ErrnoException;
+    if (code !== 'MODULE_NOT_FOUND' || path === undefined) return;
+    // Another package may merely lack a build for `require`.
+    if (addedConditions().some((each) => readText(path).includes(`"${each}":`))) throw error;
+  }
+}
+
 /**
  * Makes a module's loader select among `exports` and `imports` as Node does. jiti has a copy of Node's
  * algorithm, but only the conditions `node`, `import` and `require`. Node's own resolver cannot be asked
  * about another module's `import`, and knows no TypeScript.
  */
-export function withNodeConditions(loader: jiti.Jiti): jiti.Jiti {
+export function withNodeConditions(loader: jiti.Jiti, importer: string): jiti.Jiti {
   const ofImport = { conditions: nodeConditions('import') };
   // jiti takes this option here too, although its types omit it.
   const ofRequire: object = { conditions: nodeConditions('require') };
-  const resolvePath = (name: string, options?: object): string =>
-    loader.resolve(name, { ...options, ...ofRequire });
+  const resolvePath = (name: string, options?: object): string => {
+    rejectMissingTarget(importer, name);
+    return loader.resolve(name, { ...options, ...ofRequire });
+  };
   const require = (name: string): unknown => {
     const isExact = name.startsWith('.') || isBuiltin(name) || packageNameOf(name) === 'bisim';
     return loader(isExact ? name : resolvePath(name));
@@ -80,6 +97,9 @@ export function withNodeConditions(loader: jiti.Jiti): jiti.Jiti {
         ...(typeof options === 'string' ? { parentURL: options } : options),
         ...ofImport,
       }),
-    import: (name: string) => loader.import(name, ofImport),
+    async import(name: string) {
+      rejectMissingTarget(importer, name);
+      return loader.import(name, ofImport);
+    },
   });
 }

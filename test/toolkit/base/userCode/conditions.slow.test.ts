@@ -44,3 +44,14 @@ it.for([
   expect(ofNode).toBe('import import import require require');
   expect(ofLoader).toBe(ofNode);
 });
+
+it("does not run a package's default if the file of a condition is missing", async () => {
+  const tree = new SourceTree({
+    'node_modules/limits/package.json': { exports: { mine: './gone.js', default: './build.js' } },
+    'node_modules/limits/build.js': 'exports.limit = 3;',
+    'main.ts': "export { limit } from 'limits';",
+    'load.mjs': `await (await import('${loader}')).loadModule(process.argv[2]);`,
+  });
+  const args = ['-C', 'mine', tree.path('load.mjs'), tree.path('main.ts')];
+  await expect(execa(process.execPath, args)).rejects.toThrow(/Cannot find module .*gone\.js/);
+});
