@@ -3,7 +3,7 @@
  * replaced directory, symbolic links and container mounts.
  */
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, statSync, type Stats } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync, statSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
 
 interface Version {
@@ -44,7 +44,9 @@ function versionOf(path: string, stats: Stats | undefined): Version {
   if (stats?.isDirectory()) return { stamp, content: inputNamesIn(path).sort().join('/') };
   if (!stats?.isFile() || stats.size > hashedBytesMax) return { stamp, content: stamp };
   try {
-    return { stamp, content: createHash('sha256').update(readFileSync(path)).digest('base64') };
+    // A link may now lead to another package with the same package.json.
+    const hash = createHash('sha256').update(realpathSync(path)).update(readFileSync(path));
+    return { stamp, content: hash.digest('base64') };
   } catch {
     return { stamp, content: stamp };
   }

@@ -4,10 +4,12 @@
  * Invariant: if `isCurrent` holds after a run, then every thread of that run has loaded the very bytes
  * that `hash` covers. An edit that was undone meanwhile restores the hash, but not the stamp.
  */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { hashFiles, hashParts, stampFiles } from '../cache/contentHash.ts';
 import { hashToolkitSources } from '../installation/toolkitHash.ts';
 import { isKeptByNode, isProjectFile, type CodeClosure } from './codeClosure.ts';
-import { listPackages } from './installedPackages.ts';
+import { foldersAbove, listPackages } from './installedPackages.ts';
 import { buildInputs } from './sourceMap.ts';
 
 export interface CodeVersion {
@@ -37,7 +39,9 @@ export function codeVersion(root: string, closure: CodeClosure): CodeVersion {
 /** The files of the project that a version covers. */
 export function versionedFiles({ files, buildFiles = [] }: CodeClosure): string[] {
   const inputs = files.filter(isKeptByNode).filter(isProjectFile).flatMap(buildInputs);
-  return [...files, ...inputs, ...buildFiles];
+  // Their `imports` and `exports` decide which of the files a name means.
+  const manifests = foldersAbove(files).map((folder) => join(folder, 'package.json'));
+  return [...files, ...inputs, ...buildFiles, ...manifests.filter((path) => existsSync(path))];
 }
 
 /** Whether no file of the code has been written or removed since its version was taken. */

@@ -7,7 +7,12 @@ import type * as jiti from 'jiti';
 import { isFile } from '../io/isFile.ts';
 import { readText } from '../io/utf8.ts';
 import { packageNameOf, readManifestField } from './installedPackages.ts';
-import { addedConditions, nodeConditions, type ImportKind } from './nodeOptions.ts';
+import {
+  addedConditions,
+  nodeConditions,
+  preloadedModules,
+  type ImportKind,
+} from './nodeOptions.ts';
 
 /** The file extensions that jiti and Node try when they resolve an import. */
 const extensions = ['js', 'mjs', 'cjs', 'ts', 'tsx', 'mts', 'cts', 'mtsx', 'ctsx', 'json', 'node'];
@@ -57,6 +62,15 @@ export function packageEntry(
   const url = resolver.esmResolve(name, { try: true, conditions });
   const path = url && fileURLToPath(url);
   return path && isFile(path) ? realpathSync(path) : undefined;
+}
+
+/** The files that Node has run before the program, whose names are relative to `cwd`. */
+export function preloadedFiles(cwd: string): string[] {
+  return preloadedModules()
+    .filter((name) => !/^(data|node):/.test(name))
+    .flatMap(
+      (name) => packageEntry(cwd, name.startsWith('file:') ? fileURLToPath(name) : name) ?? [],
+    );
 }
 
 /** If the file that a condition selects is missing, jiti would run the package's default instead. */

@@ -62,13 +62,13 @@ export function noteDeclaredFiles(
   const inRoot = (paths: readonly (string | undefined)[]): string[] =>
     paths.flatMap((path) => (path === undefined ? [] : resolve(root, path)));
   const specFolders = inRoot([...specDirectories.map(({ specs }) => specs), ...libraries]);
-  // Bisim cannot know the sources of an adapter, but `code` may name them.
-  const adapterCode = inRoot(specDirectories.flatMap(({ exec, code = [] }) => (exec ? code : [])));
+  // Bisim cannot know the sources of an adapter or of a child process, but `code` may name them.
+  const code = inRoot([...specDirectories, ...races].flatMap((each) => each.code ?? []));
   listener.files([
     ...specFolders.flatMap((folder) => inputNamesIn(folder).map((name) => join(folder, name))),
     ...specFolders,
-    ...inRoot([...specDirectories, ...races].flatMap(({ code = [] }) => code)),
-    ...adapterCode.flatMap(filesUnder),
+    ...code,
+    ...code.flatMap(filesUnder),
     ...inRoot(clusters.flatMap((cluster) => [cluster.rules, cluster.config])),
   ]);
   const entries = [

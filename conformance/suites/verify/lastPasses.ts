@@ -16,8 +16,9 @@ import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { hashParts } from '../../base/cache/contentHash.ts';
 import { relocate } from '../../base/codeCoverage/codeCoverage.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
-import { isProjectFile } from '../../base/userCode/codeClosure.ts';
-import { isCurrent, versionedFiles } from '../../base/userCode/codeVersion.ts';
+import { codeClosure, isProjectFile } from '../../base/userCode/codeClosure.ts';
+import { codeVersion, isCurrent, versionedFiles } from '../../base/userCode/codeVersion.ts';
+import { preloadedFiles } from '../../base/userCode/resolveImport.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import { isModelUnchanged, isRepeatable } from '../../checks/modelCheck/modelGraph.ts';
 import type { Config } from '../../config.ts';
@@ -27,6 +28,11 @@ import { allChecks, checksOf } from '../../results/verify/protocolChecks.ts';
 import type { VerifyRun } from '../../results/verify/verifyRun.ts';
 import { select, selectableRaces, whyNotSelected, type SelectionOptions } from './selection.ts';
 import type { TaskResult } from './task.ts';
+
+interface ConfigFile {
+  readonly config: Config;
+  readonly path: string;
+}
 
 interface CodeCheck {
   /** Those of its models, or that of its entry of `races`. */
@@ -48,7 +54,12 @@ export class LastPasses {
   readonly #checks: readonly CodeCheck[];
   readonly #settings: string;
 
-  constructor(project: Project, config: Config, request: SelectionOptions, context: RunContext) {
+  constructor(
+    project: Project,
+    { config, path: configPath }: ConfigFile,
+    request: SelectionOptions,
+    context: RunContext,
+  ) {
     const { options, selectedModels } = select(project, request);
     const { gapPolicy, checker, tlc } = context;
     this.#project = project;
@@ -66,7 +77,11 @@ export class LastPasses {
       .map(({ name, path }) => ({ names: [name], models: [], path }));
     this.#checks = [...bindings, ...races];
     const isLong = request.tier === 'long';
-    this.#settings = JSON.stringify([config, gapPolicy, checker, tlc?.sha256, isLong]);
+    // This code runs before every check.
+    const setUp = [configPath, ...preloadedFiles(process.cwd()).filter(isProjectFile)].map(
+      (path) => codeVersion(project.root, codeClosure(path)).hash,
+    );
+    this.#settings = JSON.stringify([config, setUp, gapPolicy, checker, tlc?.sha256, isLong]);
   }
 
   /** The selected checks whose files and settings are those of their last pass. */
@@ -120,6 +135,7 @@ export class LastPasses {
   /** Whether a record would describe the very files with which the check has run. */
   #isCovered({ models }: CodeCheck, code: VersionedCode, results: readonly TaskResult[]): boolean {
     return (
+      code.closure.mayLoadOthers !== true &&
       models.every((model) => isModelUnchanged(this.#context, model) && isRepeatable(model)) &&
       isCurrent(this.#project.root, code.closure, code.version) &&
       !results.some((result) => hasLoadedOtherSources(code, result))
@@ -151,7 +167,7 @@ function hasPassed({ names }: CodeCheck, run: VerifyRun): boolean {
 const realFilesOf = ({ closure }: VersionedCode): string[] =>
   versionedFiles(closure).map((file) => realpathSync(file));
 
-/** An action may import a file by a computed name, which only the coverage of its run shows. */
+/** A package may import a file of the project by a computed name, which only the coverage of its run shows. */
 function hasLoadedOtherSources(versioned: VersionedCode, { code }: TaskResult): boolean {
   if (code === undefined) return false;
   const known = new Set(realFilesOf(versioned));

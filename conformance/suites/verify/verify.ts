@@ -120,7 +120,7 @@ export async function verifyProject(
       temporary: temporaryFolder,
       transpiled: transpileCacheFolder,
     });
-    const passes = new LastPasses(project, loadedConfig.config, options, context);
+    const passes = new LastPasses(project, { ...loadedConfig, path: config }, options, context);
     const skipsUnchanged = options.changed && options.cache && !options.record && !options.baseline;
     const unchanged = skipsUnchanged ? await passes.findUnchanged() : undefined;
     const request = { ...options, unchangedNames: unchanged?.names };

@@ -7,14 +7,13 @@
  */
 import { once } from 'node:events';
 import { extname, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { cachedBlocks } from '../../../base/codeCoverage/probes.ts';
 import { readText } from '../../../base/io/utf8.ts';
 import { isProjectFile } from '../../../base/userCode/codeClosure.ts';
 import { collectLoadedFiles } from '../../../base/userCode/loadedFiles.ts';
 import { environmentFiles, preloadedModules } from '../../../base/userCode/nodeOptions.ts';
 import { isTypeScript } from '../../../base/userCode/projectBuild.ts';
-import { packageEntry } from '../../../base/userCode/resolveImport.ts';
+import { preloadedFiles } from '../../../base/userCode/resolveImport.ts';
 import { timerMsMax, withWatchdog } from '../../../base/userCode/watchdog.ts';
 import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import { warmUpCompiler, warmUpLoader } from '../../../project/binding/warmUpLoader.ts';
@@ -118,9 +117,5 @@ async function prepareCoverage(path: string): Promise<void> {
 
 function notePreloads(inputs: InputListener, cwd: string): void {
   inputs.settings(environmentFiles().map((path) => resolve(cwd, path)));
-  for (const name of preloadedModules()) {
-    if (name.startsWith('data:') || name.startsWith('node:')) continue;
-    const path = packageEntry(cwd, name.startsWith('file:') ? fileURLToPath(name) : name);
-    if (path !== undefined && isProjectFile(path)) noteSettings(inputs, path);
-  }
+  for (const path of preloadedFiles(cwd).filter(isProjectFile)) noteSettings(inputs, path);
 }

@@ -1,5 +1,8 @@
 /** Turns what a run says that it reads into the paths to watch. */
+import { existsSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
+import { foldersAbove, packageNameOf } from '../../../base/userCode/installedPackages.ts';
 import { isToolkit } from '../../../base/userCode/codeClosure.ts';
 import { packageFilesOf } from '../../../project/config/packageFiles.ts';
 import type { InputListener } from '../../../project/config/inputListener.ts';
@@ -19,12 +22,22 @@ export function inputListener(
       files(own);
       onSettings?.(own);
     },
-    code({ entry, files: sources, buildFiles = [], missingFiles = [] }) {
+    code({ entry, files: sources, packages, buildFiles = [], missingFiles = [] }) {
       const own = sources.filter((path) => !isToolkit(path));
       files([...own, ...buildFiles, ...missingFiles]);
-      const roots = [...new Set(own.map((path) => dirname(path)))].map(projectRoot);
-      const manifests = roots.map((root) => join(root, 'package.json'));
-      watch([...manifests, ...packageFilesOf(projectRoot(dirname(entry)))]);
+      const root = projectRoot(dirname(entry));
+      const folders = foldersAbove(own);
+      const names = packages.filter((name) => !isBuiltin(name)).map(packageNameOf);
+      const installed = folders.flatMap((folder) =>
+        [...new Set(names)].map((name) => join(folder, 'node_modules', name)),
+      );
+      watch([
+        ...folders.filter((folder) => folder.startsWith(root)),
+        ...[...folders, ...installed.filter((path) => existsSync(path))].map((folder) =>
+          join(folder, 'package.json'),
+        ),
+        ...packageFilesOf(root),
+      ]);
     },
   };
 }

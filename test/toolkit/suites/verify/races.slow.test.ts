@@ -189,6 +189,17 @@ describe('--changed', { timeout: 60_000 }, () => {
     expect(namesOf(await verify('--changed'))).toEqual(['good']);
   });
 
+  it('does not skip a check after an edit of a package.json, or code with createRequire', async () => {
+    const { verify, write, edit } = project({ races: [good] });
+    await verify();
+    write('src/package.json', '{ "type": "module" }');
+    expect(namesOf(await verify('--changed'))).toEqual(['good']);
+    expect(namesOf(await verify('--changed'))).toEqual([]);
+    edit('good.ts', 'export default', "import 'node:module';\nexport default");
+    await verify();
+    expect(namesOf(await verify('--changed'))).toEqual(['good']);
+  });
+
   it('does not skip a check that a gap of the whole run has failed', { tags: 'full' }, async () => {
     const { verify, edit } = project({ races: [good], gaps: { strict: true } });
     edit('src/atomic.ts', atomicTake, `if (!store) return 'closed';\n  ${atomicTake}`);
