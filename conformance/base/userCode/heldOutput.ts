@@ -2,13 +2,15 @@
  * A search runs the user's code thousands of times, and its logging would bury the result. A thread
  * that runs such code therefore keeps only the last lines, to show them after a failure.
  */
-import { writeSync } from 'node:fs';
+import fs from 'node:fs';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { counted } from '../text/quantities.ts';
 
 const showsAllKey = 'bisim.showsAllOutput';
 const shownLinesMax = 40;
 const heldCharactersMax = 8_000;
+
+const { writeSync } = fs;
 
 let held: { tail: string; lineCount: number } | undefined;
 
@@ -40,6 +42,20 @@ export function holdOutput(): void {
   };
   process.stdout.write = write;
   process.stderr.write = write;
+  // A logger such as pino may write to the file descriptors instead.
+  for (const name of ['write', 'writeSync'] as const) {
+    const original = fs[name] as (...args: unknown[]) => unknown;
+    const replacement = (descriptor: number, chunk: unknown, ...rest: unknown[]): unknown => {
+      const isText = typeof chunk === 'string' && (descriptor === 1 || descriptor === 2);
+      if (!isText) return original(descriptor, chunk, ...rest);
+      write(chunk);
+      const callback = rest.at(-1);
+      if (typeof callback === 'function')
+        process.nextTick(callback, null, Buffer.byteLength(chunk));
+      return Buffer.byteLength(chunk);
+    };
+    Reflect.set(fs, name, Object.setPrototypeOf(replacement, original));
+  }
 }
 
 /** Prints the last lines after a failure, and otherwise only their number. Then forgets them. */

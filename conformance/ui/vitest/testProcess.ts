@@ -58,6 +58,7 @@ const jobs: TestJobs = {
 
 thread.job = {};
 holdOutput();
+process.on('exit', (code) => code === 0 || releaseOutput(true));
 // The parser ends with this process.
 keepParser();
 serveJobs(jobs);
