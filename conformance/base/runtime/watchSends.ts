@@ -87,7 +87,7 @@ function watchHttp2(watcher: SendWatcher): void {
   wrap(http2, 'connect', (_, [authority], connect) => {
     const session = connect() as http2.ClientHttp2Session;
     const { hostname: host, port, protocol } = new URL(authority as string);
-    const send = { host, port: Number(port || (protocol === 'http:' ? 80 : 443)) };
+    const send = { host, port: Number(port || (protocol === 'http:' ? 80 : 443)), socket: session };
     wrap(session, 'request', (_session, _args, proceed) => {
       const error = watcher.judge(send);
       if (error !== undefined) throw error;
@@ -107,7 +107,7 @@ function watchDatagrams(watcher: SendWatcher): void {
     const operands = args.filter((each) => typeof each !== 'function');
     // An offset and a length may come between the message and the port.
     const address = peers.get(socket) ?? addressOf(operands.slice(operands.length > 3 ? 3 : 1));
-    const error = watcher.judge(address);
+    const error = watcher.judge({ ...address, socket });
     if (error === undefined) return proceed();
     if (operands.length < args.length) process.nextTick(args.at(-1) as Callback, error);
     return undefined;

@@ -5,24 +5,29 @@
  * - the scratch store;
  * - the servers that listen in the thread;
  * - those in the binding's `servers`;
- * - those to which the calls of an external store send.
+ * - an external store, on the connections that its calls use.
  *
  * A binding also resets and observes an external store without the wrapper. It may therefore send
- * anywhere before its first action, and outside actions to the same servers afterwards.
+ * anywhere before its first action. Afterwards, all but its actions may reach those servers and the
+ * store's.
  *
  * Invariant: a send that was stopped ends the run with an error, even if the code swallows it.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { existsSync } from 'node:fs';
+import { Socket } from 'node:net';
 import { UsageError } from '../errors/usageError.ts';
 import { connectionGuard } from '../postgres/ownConnections.ts';
 import { adapterMark } from '../postgres/pgCalls.ts';
 import { callerLine } from '../postgres/refusal.ts';
-import { mayWrapExternalStore } from './scratchImport.ts';
 import { traceOrigins } from '../runtime/callSites.ts';
 import { isExternalWork, trackExternalWork } from '../runtime/externalWork.ts';
+import { nextTurn, realTimers } from '../runtime/realTimers.ts';
+import { covers, parseServer, serverName } from '../runtime/serverNames.ts';
 import type { SocketAddress } from '../runtime/socketAddress.ts';
 import { commandScope, currentHost } from '../runtime/storeHost.ts';
 import { watchSends, type Send, type SendWatcher } from '../runtime/watchSends.ts';
+import { mayWrapExternalStore } from './scratchImport.ts';
 
 /** What the guard needs of an instance's runtime. */
 interface Sender {
@@ -43,44 +48,22 @@ interface Run {
   unconfirmed: Error | undefined;
 }
 
-const ownMachine = /^(localhost|127(\.\d+){3}|::1?|0\.0\.0\.0|)$/;
-
-function hostKey(host = ''): string {
-  const bare = host
-    .replaceAll(/^\[|]$/g, '')
-    .replace(/^::ffff:/, '')
-    .toLowerCase();
-  return ownMachine.test(bare) ? 'localhost' : bare;
-}
-
-const keyOf = ({ host, port }: SocketAddress): string =>
-  port === undefined ? String(host) : `${hostKey(host)}:${port}`;
-
-function parseServer(server: string): SocketAddress {
-  if (/^[/\\]/.test(server)) return { host: server };
-  const url = /:\/\//.test(server) ? server : `tcp://${server}`;
-  if (typeof server !== 'string' || !URL.canParse(url))
-    throw new UsageError(
-      'servers',
-      'an entry of `deterministic.servers` is no address',
-      "Write 'localhost:6379', a host without a port, a URL, or the path of a Unix socket.",
-    );
-  const { hostname, port } = new URL(url);
-  return { host: hostname, port: port === '' ? undefined : Number(port) };
-}
-
-const covers = (declared: SocketAddress, { host, port }: SocketAddress): boolean =>
-  hostKey(declared.host) === hostKey(host) &&
-  (declared.port === undefined || declared.port === Number(port));
-
+/** The code `background-send` is for work that no instance has begun, such as a module's timer. */
 function sendError(send: Send, outcome: string): UsageError {
-  const server = keyOf(send);
+  const server = serverName(send);
+  const isBackground = currentHost() === undefined;
+  const remedy = isBackground
+    ? 'Keep that client from connecting in this test, or end it without a last message, as with `destroy`.'
+    : 'Replace that client by an object with async methods.';
   return new UsageError(
-    'connection',
+    isBackground ? 'background-send' : 'send',
     `the code sends to ${server} at ${callerLine(undefined, send.site)}, which the binding does not declare; ${outcome}`,
-    `Replace that client by an object with async methods. If that server exists only for this test, wrap the client in \`runtime.interleave(client, { external: true })\` before you use it, or set \`deterministic: { servers: ['${server}'] }\`.`,
+    `${remedy} If that server exists only for this test, wrap the client in \`runtime.interleave(client, { external: true })\` before you use it, or set \`deterministic: { servers: ['${server}'] }\`.`,
   );
 }
+
+const settleMsMax = 2_000;
+const settlePollMs = 10;
 
 /** A client may send from a queue, where the stack has lost the code's line. Tracing that is slow. */
 const tracedResourcesMax = 1_000;
@@ -94,8 +77,12 @@ class SendGuard implements SendWatcher {
   #stopped: Error | undefined;
   #bindingFile = '';
   readonly #ownServers = new Set<string>();
-  readonly #storeServers = new Set<string>();
+  readonly #scratchServers = new Set<string>();
+  readonly #storeSockets = new WeakSet<object>();
+  /** Those that are open to all but the actions. */
   readonly #setUpServers = new Set<string>();
+  /** Between an import and its first instance: what each socket had read when it last sent. */
+  #unanswered: Map<Socket, number> | undefined;
   readonly #imports = new AsyncLocalStorage<object>();
   /** The import after which no instance has started yet. */
   #openImport: object | undefined;
@@ -103,14 +90,31 @@ class SendGuard implements SendWatcher {
   /** A thread may load another binding, or a mutant, while the timers of an earlier one still run. */
   load<T>(bindingFile: string, work: () => T): T {
     this.#bindingFile = bindingFile;
+    this.#unanswered = new Map();
     if (this.#run === undefined) return work();
     return this.#imports.run((this.#openImport = {}), work);
+  }
+
+  /** Lets the clients that the import has created finish their handshakes, which hold no invented data. */
+  async settle(): Promise<void> {
+    const isWaiting = ([socket, bytesRead]: [Socket, number]): boolean =>
+      !socket.destroyed && (socket.connecting || socket.bytesRead === bytesRead);
+    await nextTurn();
+    for (let ms = 0; ms < settleMsMax && this.#unanswered?.size; ms += settlePollMs) {
+      await new Promise((resolve) => realTimers.setTimeout(resolve, settlePollMs));
+      if (![...(this.#unanswered ?? [])].some(isWaiting)) return;
+    }
+  }
+
+  get isAfterImport(): boolean {
+    return this.#unanswered !== undefined;
   }
 
   /** An instance is about to start. One that is not deterministic has no `sender`, and ends the guard. */
   begin(sender: Sender | undefined, servers: readonly string[]): void {
     const earlier = this.#openImport === undefined ? this.#run : undefined;
     this.#openImport = undefined;
+    this.#unanswered = undefined;
     if (this.#run === undefined && sender !== undefined) traceInstances();
     this.#run = sender && {
       declared: earlier?.declared ?? servers.map(parseServer),
@@ -135,12 +139,14 @@ class SendGuard implements SendWatcher {
   }
 
   onListening(address: SocketAddress, server: NodeJS.EventEmitter): void {
-    this.#ownServers.add(keyOf(address));
-    server.once('close', () => this.#ownServers.delete(keyOf(address)));
+    this.#ownServers.add(serverName(address));
+    server.once('close', () => this.#ownServers.delete(serverName(address)));
   }
 
   judge(send: Send): Error | undefined {
     const run = this.#run;
+    const { socket, isOpening } = send;
+    if (socket instanceof Socket) this.#unanswered?.set(socket, isOpening ? -1 : socket.bytesRead);
     if (run === undefined || this.#allows(run, send)) return undefined;
     const error = sendError(send, 'it was stopped');
     this.#stopped ??= error;
@@ -150,22 +156,31 @@ class SendGuard implements SendWatcher {
   }
 
   #allows(run: Run, send: Send): boolean {
-    const key = keyOf(send);
+    const { socket = {}, isOpening = false } = send;
     const { latest, declared } = run;
-    if (isExternalWork() || adapterMark in (send.socket ?? {})) this.#storeServers.add(key);
-    if (this.#storeServers.has(key) || this.#ownServers.has(key)) return true;
-    if (declared.some((each) => covers(each, send))) return true;
+    const name = serverName(send);
+    const host: unknown = currentHost();
+    if (adapterMark in socket) this.#scratchServers.add(name);
+    // A callback of an external store runs in its instance.
+    if (isExternalWork() && host === undefined) {
+      this.#storeSockets.add(socket);
+      this.#setUpServers.add(name);
+    }
+    if (this.#scratchServers.has(name) || this.#storeSockets.has(socket)) return true;
+    if (this.#ownServers.has(name) || declared.some((each) => covers(each, send))) return true;
     if (this.#openImport !== undefined && this.#imports.getStore() === this.#openImport)
       return true;
-    // The guard of databases knows more about a connection, once it has seen its first message.
-    if (send.isOpening === true && connectionGuard().hasScratchDatabase) return true;
+    // An idle client may reconnect. The guard of databases judges a connection by its first message.
+    if (isOpening && (host === undefined || connectionGuard().hasScratchDatabase)) return true;
     if (hasBegunAction(run))
-      return this.#setUpServers.has(key) && !(latest.isInAction && currentHost() !== undefined);
+      return this.#setUpServers.has(name) && !(host === latest && latest.isInAction);
     // `schema` runs once, and has no invented data.
     if (latest.isOpeningStore) return true;
-    if (!latest.hasExternalStore && !mayWrapExternalStore(this.#bindingFile)) return false;
+    // The copy of a mutant is removed after its run.
+    const file = this.#bindingFile;
+    if (!latest.hasExternalStore && !(existsSync(file) && mayWrapExternalStore(file))) return false;
     run.unconfirmed ??= sendError(send, 'it was sent once');
-    this.#setUpServers.add(key);
+    this.#setUpServers.add(name);
     return true;
   }
 }

@@ -106,6 +106,7 @@ export class InstanceFactory<S> {
     const { binding, limit } = this;
     const { constants } = this.options;
     const runtime = binding.deterministic ? await this.#createRuntime(seed) : undefined;
+    if (runtime !== undefined && sendGuard?.isAfterImport) await sendGuard.settle();
     if (binding.close !== undefined) noteLatestHost(binding.name, runtime);
     sendGuard?.begin(runtime, [this.#runtimeOptions.servers ?? []].flat());
     let startResult: Awaitable<S> | undefined;
@@ -318,7 +319,7 @@ function toCallError(phase: BindingPhase, error: unknown, choice?: unknown): Err
 /** An adapter has found fault with its options or its server, or a send was stopped. That is no bug of the code. */
 const isGuardError = (error: unknown): error is Error =>
   (error instanceof UsageError || error instanceof EnvironmentError) &&
-  ['database', 'connection'].includes(error.code);
+  ['database', 'send', 'background-send'].includes(error.code);
 
 /** Closes the binding, and returns what went wrong, if anything. */
 async function tryClose(binding: CodeBinding): Promise<string | undefined> {

@@ -95,6 +95,20 @@ describe('a send to a server that is not declared', () => {
       { top: openBroker, sell: sale, fields: 'close: () => void broker.write("sold"),' },
       6,
     ],
+    [
+      "a second client of an external store's server",
+      { start: wrapStore, sell: 'await shop.store.put(); await ask(ports.store, "sold");' },
+      4,
+    ],
+    [
+      'the callback of an external store',
+      {
+        start:
+          'shop.store = runtime.interleave({ run: async (body) => body() }, { external: true })',
+        sell: 'await shop.store.run(() => ask(ports.broker, "sold"));',
+      },
+      4,
+    ],
     ['start', { start: 'await ask(ports.broker, "sold")', sell: sale }, 4],
     [
       'an action beside an external store, on a connection of start',
@@ -131,6 +145,12 @@ describe('a deterministic binding may send', () => {
     expect(received.length).toBeGreaterThan(10);
   });
 
+  it('the handshake of an idle client, which the import does not await', async () => {
+    const top = `const idle = connect(ports.broker); let rounds = 0;
+      idle.on('connect', () => idle.write('hello')).on('data', () => ++rounds < 50 && idle.write('hello'));`;
+    expect((await replay({ top, sell: sale })).exitCode).toBe(0);
+  });
+
   it('to a server that it has started', async () => {
     const { exitCode } = await replay({
       top: 'const own = http.createServer((_, response) => response.end()).listen(0, "127.0.0.1").unref(); await once(own, "listening");',
@@ -138,6 +158,13 @@ describe('a deterministic binding may send', () => {
     });
     expect(exitCode).toBe(0);
   });
+});
+
+it("refuses a server's URL without its port", async () => {
+  const fields = 'deterministic: { servers: ["redis://localhost"] },';
+  const { exitCode, all } = await replay({ fields, sell: sale });
+  expect(all).toContain('a URL without its port');
+  expect(exitCode).toBe(2);
 });
 
 describe("the code's logging", () => {
