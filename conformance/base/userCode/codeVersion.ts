@@ -44,8 +44,9 @@ export function versionedFiles({ files, buildFiles = [] }: CodeClosure): string[
   return [...files, ...inputs, ...buildFiles, ...manifests.filter((path) => existsSync(path))];
 }
 
-/** Whether no file of the code has been written or removed since its version was taken. */
+/** Whether the version covers all the code, and no file has been written or removed since it was taken. */
 export function isCurrent(root: string, closure: CodeClosure, version: CodeVersion): boolean {
+  if (closure.mayLoadOthers === true) return false;
   try {
     const { hash, stamp } = codeVersion(root, closure);
     return hash === version.hash && stamp === version.stamp;

@@ -135,7 +135,6 @@ export class LastPasses {
   /** Whether a record would describe the very files with which the check has run. */
   #isCovered({ models }: CodeCheck, code: VersionedCode, results: readonly TaskResult[]): boolean {
     return (
-      code.closure.mayLoadOthers !== true &&
       models.every((model) => isModelUnchanged(this.#context, model) && isRepeatable(model)) &&
       isCurrent(this.#project.root, code.closure, code.version) &&
       !results.some((result) => hasLoadedOtherSources(code, result))
