@@ -76,12 +76,13 @@ export class LastPasses {
       .filter((each) => whyNotSelected(selectableRaces(each), options) === undefined)
       .map(({ name, path }) => ({ names: [name], models: [], path }));
     this.#checks = [...bindings, ...races];
-    const isLong = request.tier === 'long';
+    // A part of a project accepts gaps that the whole does not.
+    const extent = [request.tier === 'long', request.only, request.shard];
     // This code runs before every check.
     const setUp = [configPath, ...preloadedFiles(process.cwd()).filter(isProjectFile)].map(
       (path) => codeVersion(project.root, codeClosure(path)).hash,
     );
-    this.#settings = JSON.stringify([config, setUp, gapPolicy, checker, tlc?.sha256, isLong]);
+    this.#settings = JSON.stringify([config, setUp, gapPolicy, checker, tlc?.sha256, extent]);
   }
 
   /** The selected checks whose files and settings are those of their last pass. */

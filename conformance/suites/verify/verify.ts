@@ -121,8 +121,9 @@ export async function verifyProject(
       transpiled: transpileCacheFolder,
     });
     const passes = new LastPasses(project, { ...loadedConfig, path: config }, options, context);
-    const skipsUnchanged = options.changed && options.cache && !options.record && !options.baseline;
-    const unchanged = skipsUnchanged ? await passes.findUnchanged() : undefined;
+    // A run that rewrites the project's files passes under other settings than it began with.
+    const usesPasses = options.cache && !options.record && !options.baseline;
+    const unchanged = usesPasses && options.changed ? await passes.findUnchanged() : undefined;
     const request = { ...options, unchangedNames: unchanged?.names };
     const completed = await runAll({ project, titles, options: request }, context, listener);
     checkConfigImport(config);
@@ -144,7 +145,7 @@ export async function verifyProject(
       interrupted: options.signal.aborted,
       seconds: (performance.now() - startMs) / 1_000,
     });
-    await passes.update(run, completed.results, options.cache);
+    await passes.update(run, completed.results, usesPasses);
     listener.concluded(run);
     const errors = completed.results.flatMap((result) => result.errors);
     const drawings = mergeDrawings(completed.results, project);

@@ -200,6 +200,12 @@ describe('--changed', { timeout: 60_000 }, () => {
     expect(namesOf(await verify('--changed'))).toEqual(['good']);
   });
 
+  it('records no pass while it rewrites the baseline', { tags: 'full' }, async () => {
+    const { verify } = project({ races: [good] });
+    await verify('--baseline');
+    expect(namesOf(await verify('--changed'))).toEqual(['good']);
+  });
+
   it('does not skip a check that a gap of the whole run has failed', { tags: 'full' }, async () => {
     const { verify, edit } = project({ races: [good], gaps: { strict: true } });
     edit('src/atomic.ts', atomicTake, `if (!store) return 'closed';\n  ${atomicTake}`);
