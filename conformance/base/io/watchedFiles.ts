@@ -15,6 +15,8 @@ interface Version {
 
 /** The files whose appearance in a folder can change a result, unlike an editor's temporary ones. */
 const inputName = /^[^.#].*\.(?:[cm]?[jt]sx?|json|tla|cfg)$/;
+/** A run may write JSON of its own each time, and would then always outdate itself. */
+const dataName = /^(?!tsconfig|package\.|models\.).*\.json$/;
 /** A larger file counts as edited whenever it is saved. */
 const hashedBytesMax = 16 << 20;
 /** The time of a change comes from a clock that may lag by this much. */
@@ -41,7 +43,10 @@ export function inputNamesIn(folder: string): string[] {
 
 function versionOf(path: string, stats: Stats | undefined): Version {
   const stamp = stampOf(stats);
-  if (stats?.isDirectory()) return { stamp, content: inputNamesIn(path).sort().join('/') };
+  if (stats?.isDirectory()) {
+    const names = inputNamesIn(path).filter((name) => !dataName.test(name));
+    return { stamp, content: names.sort().join('/') };
+  }
   if (!stats?.isFile() || stats.size > hashedBytesMax) return { stamp, content: stamp };
   try {
     // A link may now lead to another package with the same package.json.

@@ -20,6 +20,9 @@ export interface InputListener {
 /** An adapter's run may write compiled files beside these. */
 const sourceName = /\.(?:[cm]?[jt]s|py|go|rs|java|kt|cs|rb|exs?|erl|c|cc|cpp|h|hpp|zig)$/;
 
+/** These hold packages or what a build has written. */
+const foreignFolder = /^(?:\..*|node_modules|target|build|venv|vendor)$/;
+
 function tryClosure(entry: string): CodeClosure {
   try {
     return codeClosure(entry);
@@ -63,7 +66,10 @@ export function noteDeclaredFiles(
     paths.flatMap((path) => (path === undefined ? [] : resolve(root, path)));
   const specFolders = inRoot([...specDirectories.map(({ specs }) => specs), ...libraries]);
   // Bisim cannot know the sources of an adapter or of a child process, but `code` may name them.
-  const code = inRoot([...specDirectories, ...races].flatMap((each) => each.code ?? []));
+  const code = inRoot([
+    ...specDirectories.flatMap((each) => each.code ?? (each.exec ? '.' : [])),
+    ...races.flatMap((each) => each.code ?? []),
+  ]);
   listener.files([
     ...specFolders.flatMap((folder) => inputNamesIn(folder).map((name) => join(folder, name))),
     ...specFolders,
@@ -91,8 +97,11 @@ export function noteProject(listener: InputListener | undefined, project: Projec
 
 function filesUnder(path: string): string[] {
   try {
-    const names = readdirSync(path, { recursive: true, encoding: 'utf8' });
-    return names.filter((name) => sourceName.test(name)).map((name) => join(path, name));
+    return readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
+      const each = join(path, entry.name);
+      if (!entry.isDirectory()) return sourceName.test(entry.name) ? each : [];
+      return foreignFolder.test(entry.name) ? [] : filesUnder(each);
+    });
   } catch {
     return [];
   }
