@@ -13,7 +13,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Cache } from '../../base/cache/cache.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
-import { hashParts } from '../../base/cache/contentHash.ts';
+import { hashFiles, hashParts } from '../../base/cache/contentHash.ts';
 import { relocate } from '../../base/codeCoverage/codeCoverage.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { codeClosure, isProjectFile } from '../../base/userCode/codeClosure.ts';
@@ -22,6 +22,7 @@ import { preloadedFiles } from '../../base/userCode/resolveImport.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import { isModelUnchanged, isRepeatable } from '../../checks/modelCheck/modelGraph.ts';
 import type { Config } from '../../config.ts';
+import { packageFilesOf } from '../../project/config/packageFiles.ts';
 import type { Model, Project, VersionedCode } from '../../project/config/project.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import { allChecks, checksOf } from '../../results/verify/protocolChecks.ts';
@@ -82,6 +83,9 @@ export class LastPasses {
     const setUp = [configPath, ...preloadedFiles(process.cwd()).filter(isProjectFile)].map(
       (path) => codeVersion(project.root, codeClosure(path)).hash,
     );
+    // A package may load another that it does not declare.
+    const lockfiles = packageFilesOf(project.root).filter((path) => existsSync(path));
+    setUp.push(hashFiles(project.root, lockfiles));
     this.#settings = JSON.stringify([config, setUp, gapPolicy, checker, tlc?.sha256, extent]);
   }
 

@@ -39,7 +39,8 @@ const readUntilClosed = (socket: Socket): Promise<string> =>
     socket.once('close', () => done(received));
   });
 
-const requestHead = 'POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-amz-json-1.0\r\n';
+const requestHead =
+  'POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-amz-json-1.0\r\n';
 
 it.each([
   ['headers', requestHead],
