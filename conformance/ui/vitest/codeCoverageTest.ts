@@ -24,7 +24,7 @@ const coverageGapIds: readonly GapId[] = [
   'unfinished',
 ];
 
-/** What a strict project is told by a run that leaves the coverage to others. */
+/** The gap that a strict project sees in a run which leaves the coverage to others. */
 export function partialRunGaps(policy: GapPolicy): Gap[] {
   const details = { accepted: partialRunReason, next: 'Run bisim verify.' };
   return isStrict(policy)
