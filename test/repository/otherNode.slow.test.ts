@@ -25,5 +25,9 @@ it.skipIf(otherNode === undefined)("passes the loader's tests on the other Node"
     encoding: 'utf8',
   });
   expect(status, stdout + stderr).toBe(0);
-  expect(stdout).toContain(`Test Files  ${files.length} passed (${files.length})`);
+  // Some builds of Node omit Temporal.
+  const probe = spawnSync(join(otherNode!, 'node'), ['-e', 'Temporal.Now']);
+  const counts =
+    probe.status === 0 ? `${files.length} passed` : `${files.length - 1} passed | 1 skipped`;
+  expect(stdout).toContain(`Test Files  ${counts} (${files.length})`);
 });
