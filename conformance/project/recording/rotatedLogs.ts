@@ -2,7 +2,7 @@
  * Reads several logs as the parts of one that was rotated. A merge may interleave the events that no
  * time orders in any way, and so can avoid a bug that spans two parts.
  */
-import { writtenSpanOf, type Recording } from './recording.ts';
+import { writtenSpanOf, type RecordedEvent, type Recording } from './recording.ts';
 import { hasMessages } from './runAudit.ts';
 import { compareTimes } from './times.ts';
 
@@ -27,15 +27,28 @@ function isInOrderOfTime(parts: readonly Recording[]): boolean {
   );
 }
 
-/** One recording with the events of all `parts`, in their order alone. It cannot be cited. */
+/**
+ * One recording with the events of all `parts`, in which each process continues its lanes from
+ * part to part. It cannot be cited.
+ */
 export function joinParts(parts: readonly Recording[]): Recording {
   const first = parts[0]!;
-  const events = parts
-    .flatMap((part) => part.events)
-    .map(({ span: _span, lane: _lane, ...event }, i) => ({
-      ...event,
-      file: first.file,
-      clock: i + 1,
-    }));
+  const lanes = new Map<string, number>();
+  const events = parts.flatMap(withLaneNames).map(({ event, laneName }, i) => {
+    if (!lanes.has(laneName)) lanes.set(laneName, lanes.size);
+    const lane = event.span && { lane: lanes.get(laneName)! };
+    return { ...event, ...lane, file: first.file, clock: i + 1 };
+  });
   return { ...first, events };
+}
+
+/** Names each lane by its process, and by its place among the lanes of that process. */
+function withLaneNames(part: Recording): { event: RecordedEvent; laneName: string }[] {
+  const firstLanes = new Map<string, number>();
+  return part.events.map((event) => {
+    const { process, lane = 0 } = event;
+    if (!firstLanes.has(process)) firstLanes.set(process, lane);
+    const owner = part.isRenamed && process === part.process ? '' : process;
+    return { event, laneName: `${lane - firstLanes.get(process)!} ${owner}` };
+  });
 }
