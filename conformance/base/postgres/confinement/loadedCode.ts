@@ -9,7 +9,7 @@ export interface SourceFacts {
   readonly hasScratch: boolean;
   /** The files that wrap a client of PostgreSQL with `external: true`. */
   externalFiles(): readonly string[];
-  /** The URLs of the database that the scratch one stands in for. An import may still set their variables. */
+  /** The URLs of the database that the scratch one replaces. An import may still set their variables. */
   realUrls(): string[];
 }
 

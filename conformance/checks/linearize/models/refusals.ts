@@ -34,6 +34,11 @@ export function mayBeRefusal(reply: unknown): boolean {
 const isTroubleText = (part: unknown): boolean =>
   typeof part === 'string' && troubleWord.test(part);
 
+export const isReceiptWord = (word: string): boolean => receiptWord.test(word);
+
+export const reportsTrouble = (content: unknown): boolean =>
+  typeof content === 'number' ? isHttpError(content) : isTroubleText(content);
+
 /** Any unknown phrase may be an error, whereas an identifier has digits. */
 function isSuspectText(text: string): boolean {
   if (isSuccessWord(text) || receiptWord.test(text)) return false;

@@ -11,6 +11,7 @@ import { compileModel } from '../models/compileModel.ts';
 import { guardModel } from '../models/guardedModel.ts';
 import { plainWrites } from '../models/refusals.ts';
 import { withOneSpelling } from './names.ts';
+import { outcomeReadings } from './outcomes.ts';
 import type { Check, Reading, Searched } from './reading.ts';
 import {
   repliesSeemPrevious,
@@ -97,6 +98,7 @@ export function* otherReadings(
   const writes = form.replies === undefined ? unreadWrites(result) : [];
   const refused = ofColumns(withRefusedWrites(check.columns, writes));
   if (refused !== undefined) yield readingOf(refusals, { ...check, ...refused });
+  yield* outcomeReadings(check, result);
   // Comparing more is no excuse: a read of "7" for 7 is wrong if other reads return 7.
   if (result.verdict !== 'ok') return;
   const mayBePrevious = writes.length > 0 && repliesSeemPrevious(check.columns);

@@ -26,7 +26,7 @@ interface InstallOptions {
 }
 
 const idleTimeoutMs = 10_000;
-/** Long enough for a busy machine, since whoever takes the lock removes the holder's folder. */
+/** Long enough for a busy machine, since the process that takes the lock removes the holder's folder. */
 const lockStaleMs = 30_000;
 const startTimeoutMs = 60_000;
 const progressIntervalMs = 5_000;

@@ -140,7 +140,7 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
 
   it('gives a run nothing of the globals, environment and packages of an earlier one', async () => {
     const use = `import { memory } from 'memory';
-      const kept = [globalThis, process.env, memory] as any[];
+      const kept = [globalThis, process.env, memory];
       export const written = (c: string) => (kept.some((each) => each.isSet) ? c : 'none');`;
     const project = createProject({
       'node_modules/memory/package.json': '{"type":"module","main":"index.js"}',

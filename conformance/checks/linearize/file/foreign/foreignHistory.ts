@@ -157,7 +157,7 @@ function withDefaults(record: Fields, { log }: LineReader): Fields {
   const filled = { ...record };
   for (const field of optionalFields) if (filled[field] === null) delete filled[field];
   if ('type' in record || (record['status'] ?? null) !== null) return filled;
-  log.assumeStatus(record, operationFields);
+  log.outcomes.note(record, operationFields);
   return { ...filled, status: (record['return'] ?? null) === null ? 'info' : 'ok' };
 }
 

@@ -1,5 +1,6 @@
 /** The words in which other programs say how an operation ended. */
 import { isErrorName } from '../../../../project/binding/operation.ts';
+import { isReceiptWord } from '../../models/refusals.ts';
 import { normalizeWord } from './eventKinds.ts';
 
 export const statusAliases: Readonly<Record<string, string>> = {
@@ -23,6 +24,9 @@ export const statusAliases: Readonly<Record<string, string>> = {
   crashed: 'info',
 };
 
+export const statusAdvice =
+  'Give every operation a "status" of ok, fail (no effect) or info (unknown outcome)';
+
 /** The names of a flag that says whether a read found its key. */
 export const foundFlags: readonly string[] = ['found', 'exists', 'present'];
 
@@ -36,7 +40,8 @@ const isOutcomeWord = (word: string): boolean =>
 export function mayHoldOutcome(name: string, content: unknown): boolean {
   if (typeof content === 'string' && isOutcomeWord(normalizeWord(content))) return true;
   const words = name.split(/[\W_]+|(?=[A-Z][a-z])/).map(normalizeWord);
+  if (content === false && words.some(isReceiptWord)) return true;
   // `timeout_ms: 500` is a setting, but `error_code: 500` is an outcome.
   const isSetting = typeof content === 'number' && content > 1 && !words.some(isErrorName);
-  return (content ?? '') !== '' && !isSetting && words.some(isOutcomeWord);
+  return !isSetting && words.some(isOutcomeWord);
 }

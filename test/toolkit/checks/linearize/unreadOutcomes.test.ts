@@ -1,0 +1,66 @@
+// In a table without statuses, a column that is not read may mark the operations that failed.
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { linearizeFiles } from '../../withoutConfig.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'bisim-outcomes-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** Each call is "op value extra", and they follow each other on one key. */
+async function verdictOf(column: string, calls: readonly string[]): Promise<string> {
+  const rows = calls.map((call, i) => {
+    const [op, value, extra] = call.split(' ');
+    const cells = op === 'put' ? `${value},` : `,${value}`;
+    return `${i % 2},${op},k,${cells},${2 * i},${2 * i + 1},${extra}`;
+  });
+  const file = join(folder, 'history.csv');
+  writeFileSync(file, [`process,op,key,value,result,invoke,return,${column}`, ...rows].join('\n'));
+  return (await linearizeFiles([file], {})).verdict;
+}
+
+describe.each([
+  ['landed', 'true', 'false'],
+  ['dropped', '0', '1'],
+  ['failed', '0', '1'],
+  ['reply', 'DONE', 'REFUSED'],
+  ['http', '200', '503'],
+])('with the column %s', (column, success, failure) => {
+  const writes = [`put a ${success}`, `put b ${failure}`];
+
+  it('does not pass a read of a marked write', async () => {
+    expect(await verdictOf(column, [...writes, `get b ${success}`])).toBe('unknown');
+  });
+
+  it('does not fail a read that misses a marked write', async () => {
+    expect(await verdictOf(column, [...writes, `get a ${success}`])).toBe('unknown');
+  });
+
+  it('fails a read that is stale in every reading', async () => {
+    const calls = [...writes, `get a ${success}`, `put c ${success}`, `get a ${success}`];
+    expect(await verdictOf(column, calls)).toBe('violation');
+  });
+});
+
+it('does not pass a read of the only write, which was not applied', async () => {
+  expect(await verdictOf('applied', ['put a false', 'get a true'])).toBe('unknown');
+});
+
+it.each([
+  ['leader', ['put a true', 'get a true']],
+  ['leader', ['put a true', 'get a false', 'put b false', 'get b true']],
+  ['from_cache', ['put a false', 'get a true', 'get a false']],
+  ['is_write', ['put a true', 'get a false']],
+  ['timeout_ms', ['put a 500', 'get a 500']],
+  ['attempt', ['put a 1', 'put b 2', 'get b 1']],
+  ['landed', ['put a true', 'put b false', 'put c true', 'get c true', 'get c false']],
+])('passes with the harmless column %s', async (column, calls) => {
+  expect(await verdictOf(column, calls)).toBe('ok');
+});
+
+it('fails a stale read that a flag only describes', async () => {
+  const calls = ['put a false', 'put b false', 'get b false', 'get a true'];
+  expect(await verdictOf('from_cache', calls)).toBe('violation');
+});
