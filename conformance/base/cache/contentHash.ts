@@ -37,10 +37,39 @@ export function hashFiles(
 export function stampFiles(paths: readonly string[]): string {
   return hashParts(
     paths.map((path) => {
-      const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
-      return `${path} ${stats?.ino} ${stats?.size} ${stats?.mtimeNs} ${stats?.ctimeNs}`;
+      try {
+        const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
+        return `${path} ${ino} ${size} ${mtimeNs} ${ctimeNs}`;
+      } catch {
+        return path;
+      }
     }),
   );
+}
+
+export interface StampedFiles {
+  readonly files: readonly string[];
+  readonly stamp: string;
+}
+
+export const stamped = (files: readonly string[]): StampedFiles => ({
+  files,
+  stamp: stampFiles(files),
+});
+
+/**
+ * Whether a result may be stored under the hash of its inputs. Otherwise it is unknown which version
+ * it describes: an edit that was undone restores the hash, but not the stamp.
+ */
+export function isUnchanged(
+  { files, stamp }: StampedFiles,
+  hasSameHash = (): boolean => true,
+): boolean {
+  try {
+    return hasSameHash() && stampFiles(files) === stamp;
+  } catch {
+    return false;
+  }
 }
 
 /** Recursively lists the files under a folder that pass the filter, sorted by path. */
@@ -52,28 +81,4 @@ export function listFilesUnder(folder: string, shouldInclude: (path: string) => 
     else if (shouldInclude(path)) found.push(path);
   }
   return found.sort();
-}
-
-/**
- * Whether the inputs of a result still have this hash. Callers check this before they cache the
- * result of a long computation, during which files may have been edited or deleted.
- */
-export function isHashUnchanged(hash: string, computeHash: () => string): boolean {
-  try {
-    return computeHash() === hash;
-  } catch {
-    return false;
-  }
-}
-
-/** Like `isHashUnchanged`, for a hash that is computed asynchronously. */
-export async function isHashUnchangedAsync(
-  hash: string,
-  computeHash: () => Promise<string>,
-): Promise<boolean> {
-  try {
-    return (await computeHash()) === hash;
-  } catch {
-    return false;
-  }
 }

@@ -24,7 +24,7 @@ import { decodeGraph, encodeGraph } from '../../tla/graph/saved/savedGraph.ts';
 import { unreachedGoalsText } from '../../results/model/goalText.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import { cacheKey, type Cache } from '../../base/cache/cache.ts';
-import { isHashUnchanged, stampFiles } from '../../base/cache/contentHash.ts';
+import { isUnchanged } from '../../base/cache/contentHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { formatCfg } from '../../tla/spec/cfg.ts';
 import type { GoalSpec } from '../../tla/transitions/goals.ts';
@@ -347,13 +347,10 @@ class ResultCache {
     return cacheKey([this.key, name]);
   }
 
-  /** If a file was written during the search, it is unknown which version was checked. */
   #isInputUnchanged(): boolean {
     const { options, original } = this.#context;
-    return (
-      stampFiles(original.closure) === original.stamp &&
-      isHashUnchanged(this.key, () => this.#computeKey(readModelInput(options.files)))
-    );
+    const currentKey = (): string => this.#computeKey(readModelInput(options.files));
+    return isUnchanged(original.version, () => currentKey() === this.key);
   }
 
   /**

@@ -28,7 +28,7 @@ import {
 } from '../../results/model/searchProblem.ts';
 import type { Problem } from '../../results/problem.ts';
 import { Cache } from '../../base/cache/cache.ts';
-import { hashParts, isHashUnchanged, stampFiles } from '../../base/cache/contentHash.ts';
+import { hashParts, isUnchanged } from '../../base/cache/contentHash.ts';
 import { makeFolder } from '../../base/io/makeFolder.ts';
 import { findUnrepeatableName } from '../../tla/modules/repeatable.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
@@ -531,5 +531,7 @@ export const isRepeatable = ({ closure, cfg }: Model): boolean =>
 
 /** Whether no module or cfg has been written since the project was loaded. */
 export const isModelUnchanged = (context: RunContext, model: Model): boolean =>
-  model.stamp === stampFiles([...model.closure.files, model.cfg]) &&
-  isHashUnchanged(model.positionedHash, () => modelHash(context, model, positionedText));
+  isUnchanged(
+    model.version,
+    () => modelHash(context, model, positionedText) === model.positionedHash,
+  );

@@ -36,7 +36,7 @@ import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
 import { requireOwnConstants } from './constantsOfTraces.ts';
 import { decodeRun, type DecodedRun } from './decodeRun.ts';
 import { EngineValidator } from './engineValidator.ts';
-import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
+import { loadModel, type LoadedModel } from './loadModel.ts';
 import {
   constantsReading,
   decodedReading,
@@ -385,11 +385,7 @@ export async function validateLoaded(
     !hasGivenUp &&
     !found.errors?.length &&
     found.traces.every(({ verdict }) => verdict !== 'unknown');
-  if (
-    options.cache &&
-    isFinished &&
-    (await isModelCacheable(modelSourceOf(target, options), model))
-  )
+  if (options.cache && isFinished && (await model.isCacheable()))
     await options.cache.putJson(key, found);
   return concludeValidation(found, options.gaps);
 }

@@ -7,7 +7,7 @@ import { basename, join, parse, relative, resolve } from 'node:path';
 import type { Config, LoadedConfig } from '../../config.ts';
 import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
 import type { CodeVersion } from '../../base/userCode/codeVersion.ts';
-import { hashFiles, hashParts, stampFiles } from '../../base/cache/contentHash.ts';
+import { hashFiles, hashParts, stamped, type StampedFiles } from '../../base/cache/contentHash.ts';
 import type { SpecClosure } from '../../tla/modules/specClosure.ts';
 import { requireSpec, specClosure } from '../../tla/modules/specClosure.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -52,8 +52,8 @@ export interface Model extends ListedModel {
   readonly hash: string;
   /** Like `hash`, but it also changes if a comment moves a formula. */
   readonly positionedHash: string;
-  /** The stamp of its modules and cfg, from before they were hashed. */
-  readonly stamp: string;
+  /** Its modules and cfg, with their stamp from before they were hashed. */
+  readonly version: StampedFiles;
   readonly binding?: BindingFile;
   /** Set if it is replayed, but the bindings of its spec directory have not been loaded. */
   readonly isBindingUnloaded?: true;
@@ -273,7 +273,13 @@ function readModel(
   let closure: SpecClosure | undefined;
   let hash: string | undefined;
   let positionedHash: string | undefined;
-  let stamp: string | undefined;
+  let version: StampedFiles | undefined;
+  const readClosure = (): SpecClosure => (closure ??= specClosure(module, libraries));
+  const readVersion = (): StampedFiles => (version ??= stamped([...readClosure().files, cfg]));
+  const hashAfterStamp = (reduce: typeof significantText): string => {
+    readVersion();
+    return modelHash(context, { module, cfg }, reduce);
+  };
   // Reading the modules of every model takes seconds in a large project, so it waits for their use.
   return {
     name,
@@ -283,16 +289,16 @@ function readModel(
     cfg,
     ...(isReplayed(row) && { isBindingUnloaded: true }),
     get closure() {
-      return (closure ??= specClosure(module, libraries));
+      return readClosure();
     },
-    get stamp() {
-      return (stamp ??= stampFiles([...this.closure.files, cfg]));
+    get version() {
+      return readVersion();
     },
     get hash() {
-      return (hash ??= modelHash(context, { module, cfg }));
+      return (hash ??= hashAfterStamp(significantText));
     },
     get positionedHash() {
-      return (positionedHash ??= modelHash(context, { module, cfg }, positionedText));
+      return (positionedHash ??= hashAfterStamp(positionedText));
     },
   };
 }

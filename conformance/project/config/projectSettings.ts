@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Config, LoadedConfig } from '../../config.ts';
 import { Cache, cacheKey } from '../../base/cache/cache.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
-import { isHashUnchanged } from '../../base/cache/contentHash.ts';
+import { isUnchanged, stamped } from '../../base/cache/contentHash.ts';
 import { hashToolkitFile } from '../../base/installation/toolkitHash.ts';
 import { nearestConfig } from '../../base/io/configNames.ts';
 import { gapKinds } from '../../base/verdict/gapKinds.ts';
@@ -19,6 +19,7 @@ export type ProjectSettings = Pick<
  * third of a quick command's time, so the result is cached for configs that are plain data.
  */
 export async function readProjectSettings(path: string): Promise<ProjectSettings> {
+  const version = stamped([path]);
   const text = readFileSync(path, 'utf8');
   if (!isPlainData(text)) return loadProjectSettings(path);
   const cache = new Cache();
@@ -26,7 +27,8 @@ export async function readProjectSettings(path: string): Promise<ProjectSettings
   const cached = (await cache.getJson(key)) as ProjectSettings | undefined;
   if (cached !== undefined) return cached;
   const settings = await loadProjectSettings(path);
-  if (isHashUnchanged(text, () => readFileSync(path, 'utf8'))) await cache.putJson(key, settings);
+  if (isUnchanged(version, () => readFileSync(path, 'utf8') === text))
+    await cache.putJson(key, settings);
   return settings;
 }
 

@@ -59,6 +59,7 @@ export interface Run extends Checks {
   readonly policy?: GapPolicy | undefined;
   /** What a comparison of the rest of this run with the baseline has found. */
   readonly baselineGaps?: readonly Gap[];
+  readonly changedFileGaps?: readonly Gap[];
 }
 
 type RunSoFar = Pick<Run, 'project' | 'results' | 'tier' | 'unchanged'>;
@@ -95,7 +96,7 @@ export function judgeRun(
     ),
     ...actionFindings(run),
     { claims: [], gaps: [...newGuardGaps(project, run.guards, unchanged), ...codeGaps] },
-    { claims: [], gaps: run.baselineGaps ?? [] },
+    { claims: [], gaps: [...(run.changedFileGaps ?? []), ...(run.baselineGaps ?? [])] },
     ...directories.map((directory) => directoryFindings(directory, run)),
     { claims: [], gaps: (project.settingsFiles ?? []).flatMap(repeatedKeyGaps) },
     ...(run.bail ? [] : nothingRanFindings(checksOf(run))),

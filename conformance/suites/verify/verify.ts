@@ -10,6 +10,7 @@ import { join, resolve } from 'node:path';
 import { findConfig, loadConfig, type LoadedConfig } from '../../config.ts';
 import { noteConfig, noteDeclaredFiles, noteProject } from '../../project/config/inputListener.ts';
 import type { InputListener } from '../../project/config/inputListener.ts';
+import { ChangedFiles } from '../../project/config/changedFiles.ts';
 import type { Project } from '../../project/config/project.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { TierSelection } from '../../base/limits/tiers.ts';
@@ -32,6 +33,7 @@ import { LastPasses } from './lastPasses.ts';
 import { loadSelected } from './loadSelected.ts';
 import { withMutantsLast } from './mutantsLast.ts';
 import { plan } from './plan.ts';
+import { selectedSources } from './selectedSources.ts';
 import type { SelectionOptions } from './selection.ts';
 import type { SummaryInput } from './summary.ts';
 import type { TaskResult } from './task.ts';
@@ -111,6 +113,7 @@ export async function verifyProject(
   const recordedGuards = new Map(
     project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
   );
+  const changedFiles = new ChangedFiles(selectedSources(project, options));
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   const releaseParser = keepParser();
   try {
@@ -133,6 +136,7 @@ export async function verifyProject(
       ...completed,
       unchanged,
       guards: await judgeGuards(project, completed.results, recordedGuards, context),
+      changedFileGaps: changedFiles.gaps(project.root),
       tier: options.tier,
       environment: {
         java: java?.version ?? null,
@@ -151,6 +155,7 @@ export async function verifyProject(
     const drawings = mergeDrawings(completed.results, project);
     return { run, drawings, stacks: errors.flatMap(({ stack }) => stack ?? []) };
   } finally {
+    changedFiles.close();
     await releaseParser();
     rmSync(temporaryFolder, { recursive: true, force: true, maxRetries: 3 });
   }

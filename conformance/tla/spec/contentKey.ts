@@ -9,7 +9,7 @@
 import { access } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { cacheKey } from '../../base/cache/cache.ts';
-import { isHashUnchangedAsync, stampFiles } from '../../base/cache/contentHash.ts';
+import { stampFiles } from '../../base/cache/contentHash.ts';
 import { hasChecksum } from '../modules/pluscal.ts';
 import { hashToolkitSources, specReaders } from '../../base/installation/toolkitHash.ts';
 import { jarFor } from '../tlc/jar.ts';
@@ -76,6 +76,6 @@ function modulePaths({ module, libraryPaths = [] }: SpecSource): string[] {
 export function guardContent(source: SpecSource, key: string): () => Promise<boolean> {
   const stamp = stampFiles(modulePaths(source));
   return async () =>
-    (await isHashUnchangedAsync(key, () => contentKey(source))) &&
+    (await contentKey(source).catch(() => undefined)) === key &&
     stampFiles(modulePaths(source)) === stamp;
 }
