@@ -8,11 +8,26 @@ import { counted } from '../text/quantities.ts';
 
 const showsAllKey = 'bisim.showsAllOutput';
 const shownLinesMax = 40;
-const heldCharactersMax = 8_000;
+const heldBytesMax = 8_000;
 
 const { writeSync } = fs;
 
-let held: { tail: string; lineCount: number } | undefined;
+/** It is in shared memory, so that it outlives a thread that is terminated. */
+export interface HeldOutput {
+  /** The latest bytes are at its end, after zeros. */
+  readonly tail: Uint8Array;
+  readonly lineCount: Uint32Array;
+}
+
+export const createHeldOutput = (): HeldOutput => ({
+  tail: new Uint8Array(new SharedArrayBuffer(heldBytesMax)),
+  lineCount: new Uint32Array(new SharedArrayBuffer(Uint32Array.BYTES_PER_ELEMENT)),
+});
+
+let held: HeldOutput | undefined;
+
+/** If this thread holds its output, it uses `output` for that from now on. */
+export const holdOutputIn = (output: HeldOutput): void => void (held &&= output);
 
 /** Lets the threads that start from now on print everything. */
 export const showAllOutput = (): void => setEnvironmentData(showsAllKey, true);
@@ -31,11 +46,13 @@ export function writeOwnOutput(text: string): void {
 /** Holds back what this thread writes to its standard streams from now on. */
 export function holdOutput(): void {
   if (held !== undefined || getEnvironmentData(showsAllKey) === true) return;
-  const output = (held = { tail: '', lineCount: 0 });
+  held = createHeldOutput();
   const write = (chunk: string | Uint8Array, ...rest: unknown[]): true => {
-    const text = typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString();
-    output.tail = (output.tail + text).slice(-heldCharactersMax);
-    output.lineCount += text.split('\n').length - 1;
+    const { tail, lineCount } = held!;
+    const bytes = Buffer.from(chunk);
+    const kept = bytes.subarray(-heldBytesMax);
+    tail.copyWithin(0, kept.length).set(kept, heldBytesMax - kept.length);
+    lineCount[0]! += bytes.toString().split('\n').length - 1;
     const callback = rest.at(-1);
     if (typeof callback === 'function') process.nextTick(callback);
     return true;
@@ -59,11 +76,14 @@ export function holdOutput(): void {
 }
 
 /** Prints the last lines after a failure, and otherwise only their number. Then forgets them. */
-export function releaseOutput(hasFailed: boolean): void {
-  if (held === undefined || held.tail === '') return;
-  const { tail, lineCount } = held;
-  Object.assign(held, { tail: '', lineCount: 0 });
-  const printed = `the code printed ${counted(Math.max(1, lineCount), 'line')}`;
+export function releaseOutput(hasFailed: boolean, output: HeldOutput | undefined = held): void {
+  const tail = Buffer.from(output?.tail ?? [])
+    .toString()
+    .replace(/^\0+/, '');
+  if (output === undefined || tail === '') return;
+  const printed = `the code printed ${counted(Math.max(1, output.lineCount[0]!), 'line')}`;
+  output.tail.fill(0);
+  output.lineCount.fill(0);
   const lines = tail.trimEnd().split('\n').slice(-shownLinesMax);
   const note = `note: ${printed}, which the command shows with --verbose`;
   const shown = lines.map((line) => `  ${line}\n`).join('');

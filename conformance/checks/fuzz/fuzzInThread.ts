@@ -83,7 +83,7 @@ async function attempt(
   try {
     const onMessage = (message: [string, boolean] | FuzzReport): void =>
       Array.isArray(message) ? onProgress?.(...message) : onFailure?.(message);
-    const options = { cancel: signal, stop: stop.signal, onMessage };
+    const options = { cancel: signal, stop: stop.signal, onMessage, showsLostOutput: true };
     return await pool.run({ path, search, fatal, cells }, options);
   } catch (error) {
     if (signal.aborted) throw new ModelUndecided('interrupted');

@@ -9,6 +9,7 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { ViolationError } from '../../base/errors/violationError.ts';
 import { EnvironmentError, type EnvironmentErrorCode } from '../../base/errors/environmentError.ts';
 import { thread } from '../../base/runtime/storeHost.ts';
+import { holdOutputIn, type HeldOutput } from '../../base/userCode/heldOutput.ts';
 import type { TaskError } from './runContext.ts';
 import { taskError } from './taskError.ts';
 
@@ -16,6 +17,7 @@ import { taskError } from './taskError.ts';
 export interface JobRequest<Job> {
   readonly job: Job;
   readonly port: MessagePort;
+  readonly output?: HeldOutput | undefined;
 }
 
 export type Reply<Result> = { readonly result: Result } | { readonly error: SerializedError };
@@ -38,7 +40,8 @@ export function createJobHandler<Job, Result, Message = never>(
   jobName: string,
   work: (job: Job, tools: JobTools<Message>) => Promise<Result>,
 ): (request: JobRequest<Job>) => Promise<Reply<Result>> {
-  return async ({ job, port }) => {
+  return async ({ job, port, output }) => {
+    if (output !== undefined) holdOutputIn(output);
     if (!isMainThread) thread.job = {};
     const cancellation = new AbortController();
     const cancel = (): void => cancellation.abort();

@@ -8,6 +8,7 @@
 import { createRequire } from 'node:module';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import type * as piscina from 'piscina';
+import { createHeldOutput, releaseOutput } from '../../base/userCode/heldOutput.ts';
 import { deserializeError, type Reply, type JobRequest } from './workerJob.ts';
 
 export { findBuiltWorker, resolveWorkerPath } from '../../base/installation/bundle.ts';
@@ -36,6 +37,8 @@ export interface JobOptions<Message> {
   readonly cancel?: AbortSignal;
   /** Aborting this signal terminates the job's thread. */
   readonly stop?: AbortSignal;
+  /** Whether to print the last lines of the job's held output if its thread is lost. */
+  readonly showsLostOutput?: boolean;
 }
 
 /**
@@ -73,7 +76,9 @@ export class WorkerPool<Job, Result, Message = never> {
     if (onThreadEnded) this.#piscina.on('error', (error) => onThreadEnded(String(error)));
   }
 
-  async run(job: Job, { onMessage, cancel, stop }: JobOptions<Message> = {}): Promise<Result> {
+  async run(job: Job, options: JobOptions<Message> = {}): Promise<Result> {
+    const { onMessage, cancel, stop, showsLostOutput } = options;
+    const output = showsLostOutput ? createHeldOutput() : undefined;
     const { port1, port2 } = new MessageChannel();
     const deliver = (message: unknown): void => onMessage?.(message as Message);
     const requestCancel = (): void => port1.postMessage('end');
@@ -81,7 +86,7 @@ export class WorkerPool<Job, Result, Message = never> {
     if (cancel?.aborted === true) requestCancel();
     cancel?.addEventListener('abort', requestCancel, { once: true });
     try {
-      const reply = await this.#dispatch({ job, port: port2 }, stop);
+      const reply = await this.#dispatch({ job, port: port2, output }, stop);
       if (this.#onThreadEnded) this.#watchThreads();
       // Deliver the messages that were sent before the result but are still queued.
       for (let queued = receiveMessageOnPort(port1); queued; queued = receiveMessageOnPort(port1)) {
@@ -111,6 +116,7 @@ export class WorkerPool<Job, Result, Message = never> {
       const options = { transferList, ...(stop !== undefined && { signal: stop }) };
       return (await this.#piscina.run(request, options)) as Reply<Result>;
     } catch (cause) {
+      if (request.output !== undefined) releaseOutput(true, request.output);
       throw new ThreadEnded(cause instanceof Error ? cause.message : String(cause), { cause });
     }
   }

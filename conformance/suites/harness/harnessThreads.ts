@@ -79,7 +79,8 @@ export class HarnessThreads {
     const { timeoutMs } = this.#limits;
     const timeoutSignal = AbortSignal.timeout(timeoutMs);
     try {
-      return await thread.run(job, { stop: AbortSignal.any([this.#signal, timeoutSignal]) });
+      const stop = AbortSignal.any([this.#signal, timeoutSignal]);
+      return await thread.run(job, { stop, showsLostOutput: job.kind !== 'control' });
     } catch (error) {
       // A thread whose job has failed is not used again.
       void thread.close();
