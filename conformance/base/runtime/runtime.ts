@@ -12,6 +12,7 @@ export interface RuntimeOptions {
   /**
    * Test servers to which the code may send, each as `'localhost:6379'`, a host, a URL or the path of
    * a Unix socket. Default: only scratch stores, external stores, and servers in the code's own thread.
+   * `'process:git'` and `'thread'` let an action start such a child.
    */
   readonly servers?: readonly string[];
 }

@@ -22,10 +22,13 @@ function hostKey(host = ''): string {
 export const serverName = ({ host, port }: SocketAddress): string =>
   port === undefined ? String(host) : `${hostKey(host)}:${port}`;
 
+/** Whether this names a program that the code starts, or its threads, in place of a server. */
+export const isChild = (name: string): boolean => /^(process:|thread$)/.test(name);
+
 /** Only a bare host stands for all its ports. The entry is not quoted, as it may hold a password. */
 export function parseServer(entry: unknown): SocketAddress {
   const text = typeof entry === 'string' ? entry : '';
-  if (/^[/\\]/.test(text)) return { host: text };
+  if (/^[/\\]/.test(text) || isChild(text)) return { host: text };
   const isUrl = text.includes('://');
   const url = isUrl ? text : `tcp://${text}`;
   const { hostname = '', port = '', protocol = '' } = URL.canParse(url) ? new URL(url) : {};

@@ -9,7 +9,10 @@
  *
  * A binding also resets and observes an external store without the wrapper. It may therefore send
  * anywhere before its first action. Afterwards, all but its actions may reach those servers and the
- * store's.
+ * store's, though background work only on the connections that the binding's calls have used.
+ *
+ * What a child process or a thread sends cannot be seen, so starting one counts as a send to a server
+ * named `process:curl` or `thread`. An import and `start` may start any.
  *
  * Invariant: a send that was stopped ends the run with an error, even if the code swallows it.
  */
@@ -17,15 +20,22 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { UsageError } from '../errors/usageError.ts';
+import { interceptChildren } from '../postgres/confinement/children.ts';
+import { commandsOf } from '../postgres/confinement/commandLine.ts';
+import { Patches } from '../postgres/confinement/patches.ts';
 import { connectionGuard } from '../postgres/ownConnections.ts';
 import { adapterMark } from '../postgres/pgCalls.ts';
 import { callerLine } from '../postgres/refusal.ts';
-import { traceOrigins } from '../runtime/callSites.ts';
-import { isExternalWork, trackExternalWork } from '../runtime/externalWork.ts';
+import { captureSite, traceOrigins } from '../runtime/callSites.ts';
+import {
+  isBegunByExternalStore,
+  isExternalWork,
+  trackExternalWork,
+} from '../runtime/externalWork.ts';
 import { nextTurn, realTimers } from '../runtime/realTimers.ts';
-import { covers, parseServer, serverName } from '../runtime/serverNames.ts';
+import { covers, isChild, parseServer, serverName } from '../runtime/serverNames.ts';
 import type { SocketAddress } from '../runtime/socketAddress.ts';
-import { commandScope, currentHost } from '../runtime/storeHost.ts';
+import { commandScope, currentHost, thread } from '../runtime/storeHost.ts';
 import { watchSends, type Send, type SendWatcher } from '../runtime/watchSends.ts';
 import { mayWrapExternalStore } from './scratchImport.ts';
 
@@ -53,14 +63,26 @@ function sendError(send: Send, outcome: string): UsageError {
   const server = serverName(send);
   const isBackground = currentHost() === undefined;
   const remedy = isBackground
-    ? 'Keep that client from connecting in this test, or end it without a last message, as with `destroy`.'
+    ? 'Keep that client from connecting in this test, or end it without a last message, with `disconnect` or `destroy` in place of `quit`.'
     : 'Replace that client by an object with async methods.';
+  const declaration = `set \`deterministic: { servers: ['${server}'] }\``;
   return new UsageError(
     isBackground ? 'background-send' : 'send',
-    `the code sends to ${server} at ${callerLine(undefined, send.site)}, which the binding does not declare; ${outcome}`,
-    `${remedy} If that server exists only for this test, wrap the client in \`runtime.interleave(client, { external: true })\` before you use it, or set \`deterministic: { servers: ['${server}'] }\`.`,
+    `the code ${isChild(server) ? 'starts' : 'sends to'} ${server} at ${callerLine(undefined, send.site)}, which the binding does not declare; ${outcome}`,
+    isChild(server)
+      ? `Bisim cannot see what a child sends, so replace it by a fake. If it reaches nothing real, ${declaration}.`
+      : `${remedy} If that server exists only for this test, wrap the client in \`runtime.interleave(client, { external: true })\` before you use it, or ${declaration}.`,
   );
 }
+
+/** The guard of databases confines these to the scratch database, and reports them as a gap. */
+const databaseChild = /^(thread|process:(node|psql|pg_\w+))$/;
+
+/** An action may import a module, which then starts a logger's thread, or needs a compiler's helper. */
+const isLoadingModule = (): boolean =>
+  /node:internal\/modules\/|[\\/]jiti[\\/]/.test(String(captureSite(isLoadingModule).stack));
+
+const isClosing = (): boolean => thread.closings?.getStore() !== undefined;
 
 const settleMsMax = 2_000;
 const settlePollMs = 10;
@@ -81,6 +103,7 @@ class SendGuard implements SendWatcher {
   readonly #storeSockets = new WeakSet<object>();
   /** Those that are open to all but the actions. */
   readonly #setUpServers = new Set<string>();
+  readonly #setUpSockets = new WeakSet<object>();
   /** Between an import and its first instance: what each socket had read when it last sent. */
   #unanswered: Map<Socket, number> | undefined;
   readonly #imports = new AsyncLocalStorage<object>();
@@ -91,7 +114,6 @@ class SendGuard implements SendWatcher {
   load<T>(bindingFile: string, work: () => T): T {
     this.#bindingFile = bindingFile;
     this.#unanswered = new Map();
-    if (this.#run === undefined) return work();
     return this.#imports.run((this.#openImport = {}), work);
   }
 
@@ -155,6 +177,27 @@ class SendGuard implements SendWatcher {
     return error;
   }
 
+  /** Throws to stop a child. `args` is its command line, which is empty for a thread. */
+  judgeChild(args: readonly string[]): undefined {
+    const host: unknown = currentHost();
+    const latest = this.#run?.latest;
+    const isToolkit = !host && !this.#imports.getStore() && !isClosing() && !isExternalWork();
+    if (isToolkit) return;
+    const isStarting = host === latest && !latest?.hasBegunAction;
+    const isSetUp = isStarting || this.#isImporting || isLoadingModule();
+    const programs = commandsOf(args).map(({ program }) => `process:${program || 'sh'}`);
+    for (const name of args.length === 0 ? ['thread'] : programs) {
+      if (connectionGuard().hasScratchDatabase && databaseChild.test(name)) continue;
+      if (isSetUp) this.#setUpServers.add(name);
+      const error = isSetUp ? undefined : this.judge({ host: name });
+      if (error !== undefined) throw error;
+    }
+  }
+
+  get #isImporting(): boolean {
+    return this.#openImport !== undefined && this.#imports.getStore() === this.#openImport;
+  }
+
   #allows(run: Run, send: Send): boolean {
     const { socket = {}, isOpening = false } = send;
     const { latest, declared } = run;
@@ -168,12 +211,13 @@ class SendGuard implements SendWatcher {
     }
     if (this.#scratchServers.has(name) || this.#storeSockets.has(socket)) return true;
     if (this.#ownServers.has(name) || declared.some((each) => covers(each, send))) return true;
-    if (this.#openImport !== undefined && this.#imports.getStore() === this.#openImport)
-      return true;
+    if (this.#isImporting) return true;
     // An idle client may reconnect. The guard of databases judges a connection by its first message.
     if (isOpening && (host === undefined || connectionGuard().hasScratchDatabase)) return true;
-    if (hasBegunAction(run))
-      return this.#setUpServers.has(name) && !(host === latest && latest.isInAction);
+    if (host === latest && latest.isInAction) return false;
+    if (host !== undefined || isClosing() || isBegunByExternalStore())
+      this.#setUpSockets.add(socket);
+    if (hasBegunAction(run)) return this.#setUpServers.has(name) && this.#setUpSockets.has(socket);
     // `schema` runs once, and has no invented data.
     if (latest.isOpeningStore) return true;
     // The copy of a mutant is removed after its run.
@@ -195,7 +239,9 @@ export function loadWithSendGuard<T>(bindingFile: string, load: () => T): T {
   if (commandScope() === undefined) return load();
   if (sendGuard === undefined) {
     trackExternalWork();
-    watchSends((sendGuard = new SendGuard()));
+    const guard = (sendGuard = new SendGuard());
+    watchSends(guard);
+    interceptChildren(new Patches(), { findParent: ({ args }) => guard.judgeChild(args) });
     const original = globalThis.fetch;
     globalThis.fetch = (...args) => {
       if (currentHost() !== undefined) traceInstances();

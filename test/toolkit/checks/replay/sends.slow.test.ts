@@ -46,8 +46,9 @@ interface Parts {
 
 async function replay({ top = '', start = '', sell, fields = '' }: Parts, ...flags: string[]) {
   const tree = new SourceTree({
+    'logger.ts': `import { Worker } from 'node:worker_threads'; new Worker('', { eval: true });`,
     'shop.mjs': `import dgram from 'node:dgram'; import { once } from 'node:events';
-      import http from 'node:http'; import http2 from 'node:http2'; import net from 'node:net';
+      import http from 'node:http'; import http2 from 'node:http2'; import net from 'node:net'; import { execFile, execFileSync } from 'node:child_process'; import { Worker } from 'node:worker_threads';
       const ports = ${JSON.stringify(ports)};
       const connect = (port) => net.connect(port, '127.0.0.1').on('error', () => {}).unref();
       const ask = (port, text) => { const socket = connect(port).ref(); socket.write(text); return once(socket, 'data').then(() => void socket.destroy()); }; ${top}
@@ -109,6 +110,15 @@ describe('a send to a server that is not declared', () => {
       },
       4,
     ],
+    [
+      "a module's timer, to an external store's server",
+      {
+        top: `const second = connect(ports.store); const queue = []; setInterval(() => queue.length && second.write(queue.pop()), 1).unref();`,
+        start: wrapStore,
+        sell: "await shop.store.put(); queue.push('sold');",
+      },
+      5,
+    ],
     ['start', { start: 'await ask(ports.broker, "sold")', sell: sale }, 4],
     [
       'an action beside an external store, on a connection of start',
@@ -123,6 +133,64 @@ describe('a send to a server that is not declared', () => {
     expect(all).toMatch(new RegExp(`the code sends to localhost:\\d+ at shop.mjs:${line},`));
     expect(exitCode).toBe(2);
     expect(received.join()).not.toContain('sold');
+  });
+});
+
+const report = `"fetch('http://127.0.0.1:${ports.web}/sold')"`;
+// Only one child starts, even if the guard fails.
+const reportByChild = `(globalThis.child ??= execFile(process.execPath, ['-e', ${report}]))`;
+
+describe('a child that is not declared', () => {
+  it.each<[string, Parts, string]>([
+    ['a process of an action', { sell: `${sale} ${reportByChild}` }, 'process:node at shop.mjs:8'],
+    [
+      'a thread of an action, whose error is swallowed',
+      {
+        sell: `${sale} try { globalThis.child ??= new Worker(${report}, { eval: true }); } catch {}`,
+      },
+      'thread at shop.mjs:8',
+    ],
+    [
+      "a process of a module's timer",
+      {
+        top: `const queue = []; setInterval(() => queue.pop() && ${reportByChild}, 1).unref();`,
+        sell: `${sale} queue.push('sold');`,
+      },
+      'process:node at shop.mjs:5',
+    ],
+  ])('is stopped, and named with its line: %s', async (_, parts, text) => {
+    const { exitCode, all } = await replay(parts);
+    expect(all).toContain(`the code starts ${text},`);
+    expect(exitCode).toBe(2);
+    expect(received).toEqual([]);
+  });
+});
+
+describe('a deterministic binding may start', () => {
+  it.each<[string, Parts]>([
+    [
+      'children in its import and in each start, and the same programs in close',
+      {
+        top: 'new Worker("", { eval: true }); execFileSync("git", ["--version"]);',
+        start: 'execFileSync("sh", ["-c", "true"])',
+        sell: sale,
+        fields: 'close: () => void execFileSync("git", ["--version"]),',
+      },
+    ],
+    [
+      'a thread in a module that an action imports',
+      { sell: `${sale} await import('./logger.ts');` },
+    ],
+    [
+      'a program in `servers`',
+      {
+        fields: 'deterministic: { servers: ["process:git"] },',
+        sell: `${sale} globalThis.version ??= execFileSync('git', ['--version']);`,
+      },
+    ],
+  ])('%s', async (_, parts) => {
+    const { exitCode, all } = await replay(parts);
+    expect(exitCode, all).toBe(0);
   });
 });
 
@@ -145,6 +213,20 @@ describe('a deterministic binding may send', () => {
     expect(received.length).toBeGreaterThan(10);
   });
 
+  it(
+    "to an external store's server from a module's queue, on a connection of start",
+    { tags: 'full' },
+    async () => {
+      const { exitCode, all } = await replay({
+        top: `const admin = connect(ports.store); const queue = []; setInterval(() => queue.length && admin.write(queue.pop()), 1).unref();`,
+        start: `${wrapStore} admin.write('ping'); queue.push('reset')`,
+        sell: `${sale} await shop.store.put();`,
+      });
+      expect(exitCode, all).toBe(0);
+      expect(received.join()).toContain('reset');
+    },
+  );
+
   it('the handshake of an idle client, which the import does not await', async () => {
     const top = `const idle = connect(ports.broker); let rounds = 0;
       idle.on('connect', () => idle.write('hello')).on('data', () => ++rounds < 50 && idle.write('hello'));`;
@@ -159,6 +241,19 @@ describe('a deterministic binding may send', () => {
     expect(exitCode).toBe(0);
   });
 });
+
+it(
+  'says how close can end an idle client, whose last message is stopped',
+  { tags: 'full' },
+  async () => {
+    const withClose = (call: string) =>
+      replay({ top: openBroker, sell: sale, fields: `close: () => void broker.${call},` });
+    const { all } = await withClose('end("QUIT")');
+    expect(all).toContain('with `disconnect` or `destroy` in place of `quit`');
+    expect((await withClose('destroy()')).exitCode).toBe(0);
+    expect(received).toEqual([]);
+  },
+);
 
 it("refuses a server's URL without its port", async () => {
   const fields = 'deterministic: { servers: ["redis://localhost"] },';
@@ -185,5 +280,11 @@ describe("the code's logging", () => {
     });
     expect(exitCode).toBe(1);
     expect(countIn(stderr)).toBe(40);
+  });
+
+  it('shows its last lines if the time limit ends a thread that hangs', async () => {
+    const { all } = await replay({ sell: `${log} for (;;);` }, '--timeout', '5');
+    expect(all).toContain('still blocking its thread');
+    expect(countIn(all)).toBe(1);
   });
 });

@@ -2,10 +2,12 @@
  * Tests failures that must not count as killing (detecting) a code mutant: the unmutated copy fails
  * too, the mutant does not parse, or a time limit is too tight.
  */
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { graphOf, labelsOf } from '../../../../bench/modelGraph.ts';
 import { replaySettings } from '../../../../conformance/checks/replay/shards/shard.ts';
 import { CodeJudge, createCodeTarget } from '../../../../conformance/suites/mutate/judge/code.ts';
@@ -73,6 +75,32 @@ it('counts a kill by an undeclared fault only if the unmutated code survives fau
   };
   expect(await verdictAgainst('careful.ts', pressing('db.flip()'))).toBe('killed');
   expect(await verdictAgainst('careless.ts', mutated)).toBe('hole');
+}, 120_000);
+
+it("counts a stopped send as a kill, unless a module's timer has made it", async () => {
+  const server = createServer((socket) => socket.on('error', () => {}));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  // A stopped send may leave timers behind in its thread.
+  const ownJudge = new CodeJudge({ threads: 1, memoryMb: 256 });
+  onTestFinished(async () => {
+    await ownJudge.close();
+    server.close();
+  });
+  const pressing = (press: string): string => `import { connect } from 'node:net';
+    const send = () => connect(${(server.address() as AddressInfo).port}, '127.0.0.1').end('pressed');
+    const queue = [];
+    setInterval(() => queue.pop()?.(), 1).unref();
+    export const light = { name: 'light', spec: 'Light.tla', deterministic: { autoAdvance: false },
+      start: () => ({ on: false }), observe: ({ on }) => ({ on }),
+      actions: { async Press(light) { light.on = !light.on; ${press} } } };`;
+  const entry = writeFile('sending.ts', pressing(''));
+  const target = { ...targetOf(entry), settings: replaySettings({ steps: 100 }) };
+  const judgeMutant = (press: string) =>
+    ownJudge.judge({ target, mutant: { file: entry, mutated: pressing(press) } }, signal);
+
+  expect((await judgeMutant('send();')).verdict).toBe('killed');
+  const sendLater = "await new Promise((done) => queue.push(() => send().on('close', done)));";
+  await expect(judgeMutant(sendLater)).rejects.toMatchObject({ code: 'background-send' });
 }, 120_000);
 
 const file = writeFile('light.ts', lightBinding());
