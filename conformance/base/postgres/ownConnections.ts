@@ -7,30 +7,29 @@
  * - An instance and `close` may not even connect.
  * - `schema` may use the scratch database, since it is not scheduled anyway, and may read others.
  * - An import, and the work that it began, may read. A write is stopped, and gets no answer, because a
- *   rejection might end the process. One that may set up an external store is sent, and reported as a gap.
+ *   rejection might end the process.
  * - The calls of an external store may do anything, and open their database to the background work.
  * - During a job's run, work without any of these contexts counts as that of an import.
  *
  * Invariant: The guard is installed before Bisim imports the code, and stays.
  */
 import { AsyncLocalStorage, executionAsyncResource } from 'node:async_hooks';
-import { captureSite, traceOrigins, userLinesOf } from '../runtime/callSites.ts';
+import { traceOrigins } from '../runtime/callSites.ts';
 import {
   isBegunByExternalStore,
   isExternalWork,
   trackExternalWork,
 } from '../runtime/externalWork.ts';
-import { currentHost, thread, type StoreHost } from '../runtime/storeHost.ts';
-import type { ChildRequest, ChildRights, ChildTarget } from './confinement/childPlan.ts';
-import { collectReports, interceptChildren } from './confinement/children.ts';
-import type { ChildWatcher, Parent } from './confinement/children.ts';
-import { isRealDatabase, LoadedCode, namesOnlyOtherDatabases } from './confinement/loadedCode.ts';
+import { currentHost, sharedStores, thread, type StoreHost } from '../runtime/storeHost.ts';
+import type { ChildRights, ChildTarget } from './confinement/childPlan.ts';
+import { collectReports, interceptChildren, type Parent } from './confinement/children.ts';
+import { LoadedCode } from './confinement/loadedCode.ts';
 import { interceptAddOns } from './confinement/nativeClients.ts';
-import { Patches } from './confinement/patches.ts';
 import { isEvidentWrite } from './confinement/readOnlySql.ts';
 import { interceptSockets } from './confinement/sockets.ts';
 import { allowOnlyReads, allowScratch, connectionRefusal, targetText } from './confinement/use.ts';
 import type { Address, Answer, Interceptor, Stop, Stopper, Use } from './confinement/use.ts';
+import { usageError } from './errors.ts';
 import { interceptPg } from './pgCalls.ts';
 import { callerLine, refuse } from './refusal.ts';
 import type { StatementCheck } from './statementCheck.ts';
@@ -51,6 +50,7 @@ const codeAdvice =
   'Pass the code the pool from `await database.pool(runtime)` in `start`, in place of its own pool or client. For a pool that a module exports, see "An HTTP application" in docs/bisim/reference/stores.md.';
 const importAdvice =
   'Pass the code the pool from `await database.pool(runtime)`, and begin this work in `start` or `schema`, not when its module is imported.';
+const undeclaredAdvice = `${importAdvice} If this binding has no scratch database, import no file that names \`scratchDatabase\`.`;
 const schemaAdvice = 'Give the migrations the pool that `schema` receives, in place of a URL.';
 
 const noAnswer = (): Stop => ({ refusal: new Promise(() => undefined) });
@@ -70,28 +70,6 @@ function escapeError(use: Use): Error {
   const outcome = 'it came before `database.pool`, so it was not stopped';
   return connectionRefusal(use, codeAdvice, outcome)(callerLine(undefined, use.site));
 }
-
-function isSentBy(file: string, { site = {} }: Use): boolean {
-  const [line = ''] = [captureSite(isSentBy), site].flatMap(userLinesOf);
-  return line.startsWith(`${file}:`);
-}
-
-/** Work that a store has deferred is no set-up, so it cannot open the real database. */
-const mayBeOfExternalStore = (code: LoadedCode, use: Use): boolean =>
-  code.admitAsExternal(use.address(), (file) => !isBegunByExternalStore() && isSentBy(file, use));
-
-/**
- * An external store on PostgreSQL may defer its statements, as to a timer. Such work may also be that of
- * a cache, so it gets no connection to the real database.
- */
-const isDeferredByExternalStore = (code: LoadedCode, address: Address): boolean =>
-  isBegunByExternalStore() && code.wrapsPostgres && !isRealDatabase(code.sources, address);
-
-const isChildOfExternalStore = (code: LoadedCode, child: ChildRequest): boolean =>
-  currentHost() === undefined &&
-  isBegunByExternalStore() &&
-  code.wrapsPostgres &&
-  namesOnlyOtherDatabases(code.sources, child);
 
 /** The timers of modules get a hook of their own, because a search soon exhausts the budget of one. */
 function traceTimersOfModules(): void {
@@ -116,7 +94,7 @@ function createTenant(host: StoreHost, code: LoadedCode): Tenant {
   return { code, fail, target: undefined };
 }
 
-export class ConnectionGuard implements ChildWatcher {
+export class ConnectionGuard {
   readonly #imports = new AsyncLocalStorage<LoadedCode>();
   readonly #migrations = new AsyncLocalStorage<Migration>();
   /** The number of imports that are under way, or have a scratch database. */
@@ -134,16 +112,13 @@ export class ConnectionGuard implements ChildWatcher {
   readonly #externalDatabases = new Set<string>();
   readonly #externalSockets = new WeakSet<object>();
   readonly #addOns = new Set<string>();
-  readonly #patches = new Patches();
   readonly #intercept: Interceptor = (use) => this.#decide(use);
   #isPrepared = false;
 
   constructor() {
-    interceptAddOns(this.#patches, this.#intercept, (name) =>
-      this.#addOns.add(`the native add-on ${name}`),
-    );
-    interceptSockets(this.#patches, this.#intercept);
-    interceptChildren(this.#patches, this);
+    interceptAddOns(this.#intercept, (name) => this.#addOns.add(`the native add-on ${name}`));
+    interceptSockets(this.#intercept);
+    interceptChildren(() => this.#findParent());
   }
 
   /** Adds the watchers that are too costly for other code. Call this once a scratch database is in sight. */
@@ -151,7 +126,7 @@ export class ConnectionGuard implements ChildWatcher {
     if (this.#isPrepared) return;
     this.#isPrepared = true;
     trackExternalWork();
-    interceptPg(this.#patches, this.#intercept);
+    interceptPg(this.#intercept);
     // Many libraries send from a queue, where the stack has lost the code's line.
     traceOrigins(() =>
       Boolean(currentHost() ?? this.#imports.getStore() ?? this.#migrations.getStore()),
@@ -234,9 +209,9 @@ export class ConnectionGuard implements ChildWatcher {
     return code.endRun();
   }
 
-  findParent(request: ChildRequest): Parent | undefined {
+  #findParent(): Parent | undefined {
     const tenant = this.#findTenant();
-    if (tenant === undefined || isChildOfExternalStore(tenant.code, request)) return undefined;
+    if (tenant === undefined) return undefined;
     const host = this.#migrations.getStore() === undefined ? currentHost() : undefined;
     const noteChild = (child: string): void => {
       if (host === undefined || this.#tenants.has(host)) tenant.code.noteUnguarded(child);
@@ -244,7 +219,15 @@ export class ConnectionGuard implements ChildWatcher {
     };
     const parent: Parent = { ...tenant, noteChild };
     this.#codeByParent.set(parent, tenant.code);
+    if (!tenant.code.isDeclared)
+      sharedStores.add({ close: () => this.#endUndeclared(tenant.code) });
     return parent;
+  }
+
+  /** If the sources only name `scratchDatabase`, no database reports that a child of their import was stopped. */
+  #endUndeclared(code: LoadedCode): Promise<void> {
+    const error = code.isDeclared ? undefined : this.endRun(code);
+    return error ? Promise.reject(usageError(error.message, undeclaredAdvice)) : Promise.resolve();
   }
 
   get hasScratchDatabase(): boolean {
@@ -255,19 +238,13 @@ export class ConnectionGuard implements ChildWatcher {
     return thread.job && this.#codeByJob.get(thread.job);
   }
 
-  /** The code whose scratch database a starting instance is expected to ask for. */
-  #expectedCode(host: StoreHost): LoadedCode | undefined {
-    const code = this.#jobCode;
-    if (code?.isDeclared !== true) return undefined;
-    return host.hasExternalStore && code.wrapsPostgres ? undefined : code;
-  }
-
   /** Returns undefined if the instance may use any connection. */
   #tenantOf(host: StoreHost): Tenant | undefined {
     const known = this.#tenants.get(host);
     if (known !== undefined || host.isServingActions) return known;
-    const code = this.#expectedCode(host);
-    return code && createTenant(host, code);
+    // A starting instance is expected to ask for the scratch database of its code.
+    const code = this.#jobCode;
+    return code?.isDeclared === true ? createTenant(host, code) : undefined;
   }
 
   /** Returns undefined outside the `close` of a binding with a scratch database. */
@@ -296,8 +273,7 @@ export class ConnectionGuard implements ChildWatcher {
       if (use.socket !== undefined) this.#externalSockets.add(use.socket);
       return undefined;
     }
-    const closing = this.#closingTenant();
-    if (closing !== undefined) return this.#interceptClose(closing, use);
+    if (this.#closingTenant() !== undefined) return this.#interceptClose(use);
     const tenant = this.#backgroundTenant();
     return tenant && this.#interceptBackground(tenant, use);
   }
@@ -311,11 +287,11 @@ export class ConnectionGuard implements ChildWatcher {
     return undefined;
   }
 
-  #interceptClose({ code }: Tenant, use: Use): Answer {
+  #interceptClose(use: Use): Answer {
     const closing = thread.closings!.getStore()!;
     if (!closing.latest.hasExternalStore) return stop(closing, use);
     // It may drop the database of its store, and must connect to another for that.
-    if (this.#externalDatabases.size > 0 || mayBeOfExternalStore(code, use)) return undefined;
+    if (this.#externalDatabases.size > 0) return undefined;
     return allowOnlyReads(use, codeAdvice, stopperOf(closing, use));
   }
 
@@ -328,14 +304,7 @@ export class ConnectionGuard implements ChildWatcher {
   #interceptBackground(tenant: Tenant, use: Use): Answer {
     const { code } = tenant;
     if (use.text === undefined || this.#isOfExternalStore(use)) return undefined;
-    if (isDeferredByExternalStore(code, use.address())) return undefined;
     const connection = `a connection${targetText({ database: use.address().database })}`;
-    if (mayBeOfExternalStore(code, use)) {
-      code.noteUnguarded(`${connection} that an import used, perhaps for the external store`);
-      // A copy that a command only reads must not disturb the one that runs.
-      const isIdle = thread.command !== undefined && code.isDeclared && !code.isLoading;
-      return isIdle ? noAnswer() : undefined;
-    }
     if (!code.isGuarded) {
       if (use.isOpaque === true || isEvidentWrite(use.text)) code.escaped ??= escapeError(use);
       else code.noteUnguarded(`${connection} that an import used before \`scratchDatabase\``);
@@ -343,7 +312,8 @@ export class ConnectionGuard implements ChildWatcher {
     }
     // The code may act on what it has read.
     if (code.isServingActions) code.noteUnguarded(`${connection} outside the binding's calls`);
-    return allowOnlyReads(use, importAdvice, (refusal) => {
+    const advice = code.isDeclared ? importAdvice : undeclaredAdvice;
+    return allowOnlyReads(use, advice, (refusal) => {
       tenant.fail(refusal(callerLine(undefined, use.site)));
       return noAnswer();
     });

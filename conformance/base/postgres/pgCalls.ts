@@ -6,8 +6,8 @@
 import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
 import { Socket } from 'node:net';
-import type { Patches } from './confinement/patches.ts';
 import type { Address, Interceptor } from './confinement/use.ts';
+import { wrapMethod } from './confinement/wrapMethod.ts';
 
 /** Marks the adapter's own clients and sockets, for every copy of this package. */
 export const adapterMark: symbol = Symbol.for('bisim.postgresAdapter');
@@ -44,13 +44,8 @@ function textOf(query: unknown): string {
   return typeof text === 'string' ? text : '';
 }
 
-function wrapConnecting(
-  patches: Patches,
-  prototype: object,
-  name: string,
-  intercept: Interceptor,
-): void {
-  patches.wrap<Internals>(prototype, name, (original) => {
+function wrapConnecting(prototype: object, name: string, intercept: Interceptor): void {
+  wrapMethod<Internals>(prototype, name, (original) => {
     return function (...args) {
       const isOurs = adapterMark in (this.Client ?? this);
       const text = name === 'query' ? textOf(args[0]) : undefined;
@@ -68,8 +63,8 @@ function wrapConnecting(
 }
 
 /** `query` calls this method at once, for every form of its arguments, even if it was bound earlier. */
-function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor): void {
-  patches.wrap<Internals>(prototype, '_pulseQueryQueue', (original) => {
+function wrapQueue(prototype: object, intercept: Interceptor): void {
+  wrapMethod<Internals>(prototype, '_pulseQueryQueue', (original) => {
     return function () {
       const queue = adapterMark in this ? [] : (this._queryQueue ?? this.queryQueue ?? []);
       const latest = queue.at(-1);
@@ -93,23 +88,23 @@ function wrapQueue(patches: Patches, prototype: object, intercept: Interceptor):
   });
 }
 
-export function interceptPg(patches: Patches, intercept: Interceptor): void {
+export function interceptPg(intercept: Interceptor): void {
   const seen = new WeakSet<object>();
   const visit = (prototype: unknown): void => {
     if (typeof prototype !== 'object' || prototype === null || seen.has(prototype)) return;
     seen.add(prototype);
     const has = (...names: string[]): boolean => names.every((n) => Object.hasOwn(prototype, n));
     const [isClient, isPool] = [has('_pulseQueryQueue'), has('_pulseQueue', 'newClient')];
-    if (isClient) wrapQueue(patches, prototype, intercept);
-    if (isClient || isPool) wrapConnecting(patches, prototype, 'connect', intercept);
+    if (isClient) wrapQueue(prototype, intercept);
+    if (isClient || isPool) wrapConnecting(prototype, 'connect', intercept);
     // It calls `connect`, but with a callback, which hides the line that awaits it.
-    if (isPool) wrapConnecting(patches, prototype, 'query', intercept);
+    if (isPool) wrapConnecting(prototype, 'query', intercept);
     visit(Object.getPrototypeOf(prototype));
   };
   for (const module of Object.values(createRequire(import.meta.url).cache))
     if (typeof module?.exports === 'function') visit((module.exports as () => void).prototype);
   // The constructor of every emitter calls `init`, which reveals a copy that is bundled or loaded later.
-  patches.wrap(EventEmitter, 'init', (original) => {
+  wrapMethod(EventEmitter, 'init', (original) => {
     return function (...args) {
       visit(Object.getPrototypeOf(this));
       return original.apply(this, args);

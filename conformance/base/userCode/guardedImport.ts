@@ -5,7 +5,7 @@ import { LoadedCode } from '../postgres/confinement/loadedCode.ts';
 import { connectionGuard } from '../postgres/ownConnections.ts';
 import { commandScope } from '../runtime/storeHost.ts';
 import type { ImportScope } from '../runtime/storeScopes.ts';
-import { entriesBegunBy, namesScratchDatabase, readSourceFacts } from './scratchImport.ts';
+import { mayBeginScratchCode, mayDeclareScratch, namesScratchDatabase } from './scratchImport.ts';
 
 const codeByModule = new WeakMap<object, LoadedCode>();
 const codeByConfig = new Map<string, LoadedCode>();
@@ -17,13 +17,15 @@ export async function guardedImport(
 ): Promise<unknown> {
   if (!existsSync(path)) return evaluate();
   const entry = resolve(path);
-  const code = new LoadedCode(() => readSourceFacts(isConfig ? entriesBegunBy(entry) : [entry]));
+  const code = new LoadedCode(() =>
+    isConfig ? mayBeginScratchCode(entry) : mayDeclareScratch(entry),
+  );
   // In the user's own process no scratch database can run, but a config may import the application of one.
-  if (commandScope() === undefined && !code.sources.hasScratch) return evaluate();
+  if (commandScope() === undefined && !code.mayHaveScratch) return evaluate();
   const guard = connectionGuard();
   if (isConfig) {
     // A config declares no database itself, but the modules that it imports may begin lasting work.
-    code.isDeclared = code.sources.hasScratch;
+    code.isDeclared = code.mayHaveScratch;
     codeByConfig.set(entry, code);
   }
   if (code.isDeclared || namesScratchDatabase(entry)) guard.prepare();

@@ -3,13 +3,10 @@
  * binding that imports them, so their statements come before the call of `scratchDatabase`.
  */
 import { readFileSync, realpathSync } from 'node:fs';
-import { urlsIn } from '../postgres/confinement/childEnvironment.ts';
-import type { SourceFacts } from '../postgres/confinement/loadedCode.ts';
 import { directImports, isProjectFile } from './codeClosure.ts';
-import { wrappersOfPostgres } from './externalClients.ts';
 import { candidatesOf } from './resolveImport.ts';
-import { findScratchCall, sourceName } from './scratchCall.ts';
 
+const sourceName = /\.[cm]?[jt]sx?$/;
 const stringOrComment = /('[^'\n]*'|"[^"\n]*"|`[^`]*`)|\/\/.*|\/\*[^]*?\*\//g;
 
 const codeOf = (path: string): string => readFileSync(path, 'utf8').replace(stringOrComment, '$1');
@@ -29,7 +26,7 @@ function wrapsExternalStore(path: string): boolean {
 }
 
 /** The source files that the entries may import, directly or not, beginning with themselves. */
-export function sourcesOf(...entries: string[]): string[] {
+function sourcesOf(...entries: string[]): string[] {
   const files = new Set(entries.map((entry) => realpathSync(entry)));
   for (const path of files)
     if (sourceName.test(path)) for (const each of projectImports(path)) files.add(each);
@@ -39,26 +36,9 @@ export function sourcesOf(...entries: string[]): string[] {
 export const mayWrapExternalStore = (entry: string): boolean =>
   sourcesOf(entry).some(wrapsExternalStore);
 
-export function readSourceFacts(entries: readonly string[]): SourceFacts {
-  const files = sourcesOf(...entries);
-  const namesScratch = files.some(namesScratchDatabase);
-  const urlTexts = namesScratch ? entries.flatMap((entry) => findScratchCall(entry) ?? []) : [];
-  const text = urlTexts.join(' ');
-  const variables = ['DATABASE_URL', ...(text.match(/\w+/g) ?? [])];
-  let externalFiles: string[] | undefined;
-  return {
-    hasScratch: urlTexts.length > 0,
-    externalFiles: () =>
-      (externalFiles ??= namesScratch
-        ? wrappersOfPostgres(files.filter(wrapsExternalStore), files)
-        : []),
-    realUrls() {
-      const { PGDATABASE: database } = process.env;
-      const urls = urlsIn([text, ...variables.map((name) => process.env[name])].join(' '));
-      return database ? [...urls, `postgres:///${database}`] : urls;
-    },
-  };
-}
+/** Whether the call is reached does not matter, so that a doubt keeps the real database closed. */
+export const mayDeclareScratch = (...entries: string[]): boolean =>
+  sourcesOf(...entries).some(namesScratchDatabase);
 
 /** Whether a binding has a scratch store or an external one, as far as its sources show. */
 export const usesDatabase = (entry: string): boolean =>
@@ -69,14 +49,12 @@ export const usesDatabase = (entry: string): boolean =>
       importsAdapter(path, 'dynamodb'),
   );
 
-/** The config, and those of its bindings of which it imports a module itself. Empty if there is nothing to guard. */
-export function entriesBegunBy(config: string): string[] {
+/** Whether a config imports a module of a binding that may have a scratch database, or may declare one itself. */
+export function mayBeginScratchCode(config: string): boolean {
   const imported = new Set(sourcesOf(config).slice(1));
-  if (imported.size === 0) return [];
-  const named = filesNamedBy(config);
-  if (!sourcesOf(config, ...named).some(namesScratchDatabase)) return [];
+  if (imported.size === 0) return false;
   const isBegun = (entry: string): boolean => sourcesOf(entry).some((path) => imported.has(path));
-  return [config, ...named.filter(isBegun)];
+  return mayDeclareScratch(config, ...filesNamedBy(config).filter(isBegun));
 }
 
 const projectImports = (path: string): string[] =>

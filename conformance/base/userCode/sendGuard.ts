@@ -22,7 +22,6 @@ import { Socket } from 'node:net';
 import { UsageError } from '../errors/usageError.ts';
 import { interceptChildren } from '../postgres/confinement/children.ts';
 import { commandsOf } from '../postgres/confinement/commandLine.ts';
-import { Patches } from '../postgres/confinement/patches.ts';
 import { connectionGuard } from '../postgres/ownConnections.ts';
 import { adapterMark } from '../postgres/pgCalls.ts';
 import { callerLine } from '../postgres/refusal.ts';
@@ -241,7 +240,7 @@ export function loadWithSendGuard<T>(bindingFile: string, load: () => T): T {
     trackExternalWork();
     const guard = (sendGuard = new SendGuard());
     watchSends(guard);
-    interceptChildren(new Patches(), { findParent: ({ args }) => guard.judgeChild(args) });
+    interceptChildren((args) => guard.judgeChild(args));
     const original = globalThis.fetch;
     globalThis.fetch = (...args) => {
       if (currentHost() !== undefined) traceInstances();

@@ -11,7 +11,6 @@ import { ownOptions } from './childEnvironment.ts';
 import { childAdvice } from './childPlan.ts';
 import { interceptChildren, orderVariable, type ChildOrder } from './children.ts';
 import { interceptAddOns } from './nativeClients.ts';
-import { Patches } from './patches.ts';
 import { interceptSockets } from './sockets.ts';
 import { allowScratch, type Interceptor } from './use.ts';
 
@@ -34,13 +33,12 @@ function guardThisChild({ address, mayRead, factsFile, reportFile }: ChildOrder)
   // The server must refuse only for the clients that this guard cannot see.
   const { PGOPTIONS: confiningOptions = '' } = process.env;
   if (mayRead) process.env['PGOPTIONS'] = ownOptions(process.env);
-  const patches = new Patches();
-  interceptSockets(patches, intercept);
-  interceptAddOns(patches, intercept, () => (process.env['PGOPTIONS'] = confiningOptions));
+  interceptSockets(intercept);
+  interceptAddOns(intercept, () => (process.env['PGOPTIONS'] = confiningOptions));
   const target = address && facts && check && { address, facts, check };
   // The parent's gap covers whatever this child loads or starts.
   const noteChild = (): void => undefined;
-  interceptChildren(patches, { findParent: () => ({ target, mayRead, fail, noteChild }) });
+  interceptChildren(() => ({ target, mayRead, fail, noteChild }));
   traceOrigins(() => true);
 }
 

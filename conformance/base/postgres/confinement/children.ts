@@ -6,6 +6,7 @@
 import childProcess from 'node:child_process';
 import type { EventEmitter } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -16,7 +17,7 @@ import { callerLine } from '../refusal.ts';
 import type { ScratchAddress } from './childEnvironment.ts';
 import { childAdvice, planChild } from './childPlan.ts';
 import type { ChildPlan, ChildRequest, ChildRights } from './childPlan.ts';
-import { Patches } from './patches.ts';
+import { wrapMethod } from './wrapMethod.ts';
 
 /** The part of a run that starts a child. */
 export interface Parent extends ChildRights {
@@ -25,10 +26,8 @@ export interface Parent extends ChildRights {
   noteChild(child: string): void;
 }
 
-export interface ChildWatcher {
-  /** A child is left alone if this returns undefined. */
-  findParent(request: ChildRequest): Parent | undefined;
-}
+/** A child is left alone if this returns undefined. */
+type ParentFinder = (args: ChildRequest['args']) => Parent | undefined;
 
 /** The value of `orderVariable`. The password stays out of the files. */
 export interface ChildOrder extends Pick<ChildRights, 'mayRead'> {
@@ -118,20 +117,22 @@ interface SpawnOptions {
  */
 function spawners(): object[] {
   const internals = process as NodeJS.Process & { binding(name: string): object };
-  const silence = new Patches();
+  const { noDeprecation } = process;
   // Under --pending-deprecation, Node would warn the user of our call.
-  silence.replace(process, 'noDeprecation', true);
+  Reflect.set(process, 'noDeprecation', true);
   try {
     return [childProcess.ChildProcess.prototype, internals.binding('spawn_sync')];
   } finally {
-    silence.remove();
+    Reflect.set(process, 'noDeprecation', noDeprecation);
   }
 }
 
-function interceptProcesses(patches: Patches, spawner: object, watcher: ChildWatcher): void {
-  patches.wrap<object>(spawner, 'spawn', (original) => {
+function interceptProcesses(spawner: object, findParent: ParentFinder): void {
+  wrapMethod<object>(spawner, 'spawn', (original) => {
     return function (given) {
       const options = given as SpawnOptions;
+      const parent = findParent(options.args.map(String));
+      if (parent === undefined) return original.call(this, given);
       const entries = options.envPairs.map((pair) => pair.split(/(?<!^)=(.*)/s, 2));
       const request: ChildRequest = {
         args: options.args.map(String),
@@ -139,8 +140,6 @@ function interceptProcesses(patches: Patches, spawner: object, watcher: ChildWat
         directory: options.cwd || '.',
         input: String(options.input ?? ''),
       };
-      const parent = watcher.findParent(request);
-      if (parent === undefined) return original.call(this, given);
       let result: unknown;
       const start: Start = ({ args, env }) => {
         const envPairs = Object.entries(env).map((entry) => entry.join('='));
@@ -153,21 +152,20 @@ function interceptProcesses(patches: Patches, spawner: object, watcher: ChildWat
   });
 }
 
-function interceptThreads(patches: Patches, watcher: ChildWatcher): void {
+function interceptThreads(findParent: ParentFinder): void {
   const guarded = new Proxy(workerThreads.Worker, {
     construct(target, [file, options]: [string, WorkerOptions?], newTarget) {
       const create = (settings?: WorkerOptions): EventEmitter =>
         Reflect.construct(target, [file, settings], newTarget) as EventEmitter;
-      const given = options?.env ?? process.env;
-      const env = typeof given === 'symbol' ? process.env : given;
-      const request = { args: [], env, directory: '.', input: '' };
-      const parent = watcher.findParent(request);
+      const parent = findParent([]);
+      if (parent === undefined) return create(options);
+      const env = options?.env ?? process.env;
       // A shared environment cannot be changed for one thread.
-      if (typeof given === 'symbol') {
-        parent?.noteChild(`the thread started at ${callerLine()}`);
+      if (typeof env === 'symbol') {
+        parent.noteChild(`the thread started at ${callerLine()}`);
         return create(options);
       }
-      if (parent === undefined) return create(options);
+      const request = { args: [], env, directory: '.', input: '' };
       let worker: EventEmitter | undefined;
       launch(parent, 'thread', request, (plan) => {
         worker = create({ ...options, env: plan.env });
@@ -176,11 +174,11 @@ function interceptThreads(patches: Patches, watcher: ChildWatcher): void {
       return worker!;
     },
   });
-  patches.replace(workerThreads, 'Worker', guarded);
-  patches.syncImports();
+  workerThreads.Worker = guarded;
+  syncBuiltinESMExports();
 }
 
-export function interceptChildren(patches: Patches, watcher: ChildWatcher): void {
-  for (const spawner of spawners()) interceptProcesses(patches, spawner, watcher);
-  interceptThreads(patches, watcher);
+export function interceptChildren(findParent: ParentFinder): void {
+  for (const spawner of spawners()) interceptProcesses(spawner, findParent);
+  interceptThreads(findParent);
 }

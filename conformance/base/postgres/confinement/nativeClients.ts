@@ -1,7 +1,7 @@
 /** Watches for the add-ons that reach PostgreSQL without a socket of Node. */
 import { databaseOf } from './childEnvironment.ts';
-import { Patches } from './patches.ts';
 import type { Interceptor } from './use.ts';
+import { wrapMethod } from './wrapMethod.ts';
 
 /** What Prisma, up to version 6, gives to its query engine. */
 interface EngineOptions {
@@ -21,10 +21,9 @@ export function guardPrismaEngine(engineClass: EngineClass, intercept: Intercept
       if (adapter || !/^[^/\n]*\bprovider\s*=\s*"postgres/m.test(datamodel)) return engine;
       const variable = /^[^/\n]*\burl\s*=\s*env\("(\w+)"/m.exec(datamodel)?.[1] ?? '';
       const database = databaseOf(Object.values(datasourceOverrides)[0] ?? env[variable] ?? '');
-      const patches = new Patches();
       const use = { address: () => ({ database }), text: '', socket: engine, isOpaque: true };
       for (const name of ['query', 'startTransaction'])
-        patches.wrap(engine, name, (original) => (...values) => {
+        wrapMethod(engine, name, (original) => (...values) => {
           const refusal = intercept(use)?.refusal;
           return refusal ?? original.apply(engine, values);
         });
@@ -34,12 +33,8 @@ export function guardPrismaEngine(engineClass: EngineClass, intercept: Intercept
 }
 
 /** `onUnguarded` gets the name of a client whose statements cannot be seen. */
-export function interceptAddOns(
-  patches: Patches,
-  intercept: Interceptor,
-  onUnguarded: (name: string) => void,
-): void {
-  patches.wrap(process, 'dlopen', (original) => (...args) => {
+export function interceptAddOns(intercept: Interceptor, onUnguarded: (name: string) => void): void {
+  wrapMethod(process, 'dlopen', (original) => (...args) => {
     original.apply(process, args);
     const [module, path] = args as [{ exports?: { QueryEngine?: EngineClass } }, string];
     const { exports } = module;

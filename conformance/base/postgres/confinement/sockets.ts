@@ -7,9 +7,9 @@ import { captureSite, type CallSite } from '../../runtime/callSites.ts';
 import { addressOf, transportOf } from '../../runtime/socketAddress.ts';
 import { adapterMark, clientAddresses } from '../pgCalls.ts';
 import { ClientMessages, type ClientMessage } from './clientMessages.ts';
-import { Patches } from './patches.ts';
 import type { Address, Answer, Interceptor, Stop } from './use.ts';
 import { WireSession } from './wireSession.ts';
+import { wrapMethod } from './wrapMethod.ts';
 
 /** The host that a child process is given while there is no scratch database. No such folder exists. */
 export const absentHost = '/bisim-has-no-scratch-database';
@@ -28,17 +28,17 @@ const callbacksIn = (args: readonly unknown[]): unknown[] =>
   args.filter((each) => typeof each === 'function');
 
 /** A socket delivers through `push`, unless it has the option `onread`, whose callback Node keeps under a symbol. */
-function filterReplies(patches: Patches, socket: Socket, filter: (chunk: Buffer) => Buffer): void {
+function filterReplies(socket: Socket, filter: (chunk: Buffer) => Buffer): () => void {
   const key = Object.getOwnPropertySymbols(socket).find((each) => each.description === 'kBufferCb');
   if (key === undefined || typeof Reflect.get(socket, key) !== 'function') {
-    return patches.wrap(
+    return wrapMethod(
       socket,
       'push',
       (original) => (chunk) =>
         original.call(socket, Buffer.isBuffer(chunk) ? filter(chunk) : chunk),
     );
   }
-  patches.wrap(socket, key, (original) => (...args) => {
+  return wrapMethod(socket, key, (original) => (...args) => {
     const [count, buffer] = args as [number, Uint8Array];
     const bytes = filter(Buffer.from(buffer.subarray(0, count)));
     let wantsMore: unknown;
@@ -51,7 +51,7 @@ function filterReplies(patches: Patches, socket: Socket, filter: (chunk: Buffer)
 /** One connection, from the first bytes that are seen of it. */
 class WatchedSocket {
   readonly #reader: ClientMessages;
-  readonly #patches = new Patches();
+  #unfilterReplies: (() => void) | undefined;
   #session: WireSession | undefined;
   #isStopped = false;
 
@@ -90,7 +90,7 @@ class WatchedSocket {
 
   /** Stops filtering the replies. */
   release(): void {
-    this.#patches.remove();
+    this.#unfilterReplies?.();
   }
 
   #ask({ type, text }: ClientMessage): Answer {
@@ -110,7 +110,7 @@ class WatchedSocket {
     if (type === 'encryption' || this.#session !== undefined) return;
     const session = new WireSession(type === 'opening' || type === 'p');
     this.#session = session;
-    filterReplies(this.#patches, socket, (chunk) => {
+    this.#unfilterReplies = filterReplies(socket, (chunk) => {
       if (this.#isStopped) return Buffer.alloc(0);
       const received = session.receive(chunk);
       if ('refused' in received) {
@@ -122,7 +122,7 @@ class WatchedSocket {
   }
 }
 
-export function interceptSockets(patches: Patches, intercept: Interceptor): void {
+export function interceptSockets(intercept: Interceptor): void {
   const openings = new WeakMap<Socket, Opening>();
   const watches = new WeakMap<Socket, WatchedSocket>();
 
@@ -137,7 +137,7 @@ export function interceptSockets(patches: Patches, intercept: Interceptor): void
   const filterWrite = (socket: Socket, args: unknown[]): unknown[] | undefined =>
     adapterMark in transportOf(socket) ? args : watchOf(socket).filterWrite(args);
 
-  patches.wrap<Socket>(Socket.prototype, 'connect', (original) => {
+  wrapMethod<Socket>(Socket.prototype, 'connect', (original) => {
     return function connect(...args) {
       const address = addressOf(args);
       const site = captureSite(connect);
@@ -153,13 +153,13 @@ export function interceptSockets(patches: Patches, intercept: Interceptor): void
       return this;
     };
   });
-  patches.wrap<Socket>(Socket.prototype, 'write', (original) => {
+  wrapMethod<Socket>(Socket.prototype, 'write', (original) => {
     return function (...args) {
       const allowed = filterWrite(this, args);
       return allowed === undefined ? true : original.apply(this, allowed);
     };
   });
-  patches.wrap<Socket>(Socket.prototype, 'end', (original) => {
+  wrapMethod<Socket>(Socket.prototype, 'end', (original) => {
     return function (...args) {
       return original.apply(this, filterWrite(this, args) ?? callbacksIn(args));
     };

@@ -44,7 +44,7 @@ export type Interceptor = (use: Use) => Answer;
 export type Stopper = (refusal: Refusal) => Stop;
 
 const externalAdvice =
-  'To use a second database on purpose, wrap its client in `runtime.interleave(client, { external: true })`, and use it only through that wrapper.';
+  'To use a second database on purpose, wrap its client in `start`, and send even its set-up through that wrapper, as in `await runtime.interleave(client, { external: true }).query(sql)`.';
 
 /** As in ` to shop on localhost:5432`. */
 export function targetText({ host = '', port, database }: Address): string {

@@ -20,11 +20,11 @@ export interface TypeSources {
   readonly withoutAlias: (importer: string, specifier: string) => string;
 }
 
-export const libraryName = '/lib.d.ts';
+const libraryName = '/lib.d.ts';
 let library: TS.SourceFile | undefined;
 
 /** Later built-in classes stay unknown, so the compiled code looks them up when it runs. */
-export function parseLibrary(): TS.SourceFile {
+function parseLibrary(): TS.SourceFile {
   const es5 = readFileSync(join(dirname(compilerPath()), 'lib.es5.d.ts'), 'utf8');
   const declarations = es5.replaceAll(/^\/\/\/.*/gm, '');
   return parseSource(libraryName, `${declarations}\ndeclare var Promise: new () => unknown;`);
@@ -39,7 +39,7 @@ function parseImported(path: string, text: string | undefined): TS.SourceFile | 
 }
 
 /** The rest of a host that supplies and resolves its modules itself. */
-export const hostWithoutFiles: Omit<TS.CompilerHost, 'getSourceFile'> = {
+const hostWithoutFiles: Omit<TS.CompilerHost, 'getSourceFile'> = {
   fileExists: () => false,
   readFile: () => undefined,
   writeFile: () => undefined,

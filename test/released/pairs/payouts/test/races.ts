@@ -10,13 +10,15 @@ const database = scratchDatabase({
 });
 
 await accounting.connect();
-await accounting.query('CREATE TEMPORARY TABLE entries (payout integer)');
 
 export const races = defineRunningBinding<{ pool: ScratchPool; ledger: Ledger }>({
   name: 'payouts',
   stepMs: 60_000,
   overlap: { caller: [], faults: 0 },
   async start(_constants, _initial, runtime) {
+    await runtime
+      .interleave(accounting, { external: true })
+      .query('CREATE TEMPORARY TABLE IF NOT EXISTS entries (payout integer)');
     const ledger = runtime.interleave(new Ledger(), { external: true });
     await ledger.clear();
     return { pool: await database.pool(runtime), ledger };

@@ -195,6 +195,31 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
         all: expect.stringContaining('app.ts:1'),
       });
     });
+
+    it('ends a run whose binding only names `scratchDatabase`', { tags: 'full' }, async () => {
+      const files = {
+        'server.mjs': `import postgres from 'postgres';
+          const sql = postgres(process.env.DATABASE_URL);
+          process.stdin.on('data', () => sql\`DROP TABLE notes\`.execute());`,
+        'binding.ts': `import { spawn } from 'node:child_process';
+          import { once } from 'node:events';
+          import { defineRunningBinding } from 'bisim';
+          import { scratchDatabase } from 'bisim/postgres';
+          export const unused = () => scratchDatabase({ schema: '' });
+          const child = spawn(process.execPath, ['server.mjs']), exit = once(child, 'exit');
+          const server = { async ask() { child.stdin.write('go'); await exit; throw new Error('no answer'); } };
+          export const binding = defineRunningBinding({
+            name: 'own', stepMs: 120_000, overlap: { faults: 0 }, close: () => child.kill(),
+            start: (_constants, _initial, runtime) => runtime.interleave(server, { external: true }),
+            actions: { Ask: (store) => store.ask() },
+            observe: () => ({}),
+          });`,
+      };
+      expect(await runApplication(server(), cwd, { client, files })).toEqual({
+        exitCode: 2,
+        all: expect.stringMatching(/server\.mjs:\d.*it was stopped.*import no file that names/s),
+      });
+    });
   });
 
   describe('a connection', () => {
@@ -246,18 +271,26 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
       });
     });
 
-    it('may set up an external store at import, but the application may not use its database', async () => {
+    it('may not set up an external store at import', async () => {
       await server().query('CREATE DATABASE audit');
-      const action = "await runtime.interleave({ send }, { external: true }).send('TABLE notes')";
-      const atImport = `await send('CREATE TABLE IF NOT EXISTS notes (n int)'); await ${insert}`;
       const second = client.replace('DATABASE_URL', "DATABASE_URL, { database: 'audit' }");
+      const setUp = "send('CREATE TABLE IF NOT EXISTS notes (n int)')";
+      const action = `await runtime.interleave({ send }, { external: true }).${setUp}`;
+      const atImport = `await ${setUp}`;
       expect(await runApplication(server(), cwd, { client: second, atImport, action })).toEqual({
-        exitCode: 4,
-        all: expect.stringContaining('unguarded-connection'),
-      });
-      expect(await runApplication(server(), cwd, { client, atImport, action })).toEqual({
         exitCode: 2,
-        all: expect.stringContaining('client.ts:3'),
+        all: expect.stringMatching(/to audit .*client\.ts:3.*stopped.*external: true }\)\.query/s),
+      });
+    });
+
+    it('is stopped at import if a scratch database is declared under a condition', async () => {
+      const binding = `import './app.ts';
+        import { scratchDatabase } from 'bisim/postgres';
+        if (process.env.DATABASE_URL) scratchDatabase({ schema: '' });`;
+      const application = { client, atImport: `await ${insert}`, files: { 'binding.ts': binding } };
+      expect(await runApplication(server(), cwd, application)).toEqual({
+        exitCode: 2,
+        all: expect.stringMatching(/client\.ts:3.*it was stopped.*import no file that names/s),
       });
     });
 

@@ -250,7 +250,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
   });
 
   it(
-    'is closed to the work that an external store defers, unlike its own database',
+    'is closed to the work that an external store defers, unlike a database that its calls use',
     { tags: 'full' },
     async () => {
       await server().query('CREATE DATABASE spare');
@@ -259,12 +259,12 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
       const deferring = (
         url: string,
         write: string,
-        atImport = '',
+        inCall = '',
       ) => `import pg from 'pg'; import { execFileSync } from 'node:child_process';
       import { defineRunningBinding } from 'bisim'; import { scratchDatabase } from 'bisim/postgres';
       const database = scratchDatabase({ url: process.env.DATABASE_URL, schema: '${stockSql}' });
-      const url = ${url}, own = new pg.Pool({ connectionString: url, allowExitOnIdle: true, max: 1 }); ${atImport}
-      const log = { add: async () => void setTimeout(() => { try { ${write}; } catch {} }, 1), own };
+      const url = ${url}, own = new pg.Pool({ connectionString: url, allowExitOnIdle: true, max: 1 });
+      const log = { async add() { ${inCall}; setTimeout(() => { try { ${write}; } catch {} }, 1); } };
       export const races = defineRunningBinding({
         name: 'deferring', stepMs: 120_000, overlap: { caller: [], faults: 0 },
         start: async (_c, _i, runtime) => ({ log: runtime.interleave(log, { external: true }), pool: await database.pool(runtime) }),
@@ -272,18 +272,15 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
       });`;
       const spare = "process.env.DATABASE_URL.replace(/postgres$/, 'spare')";
       const cwd = writeProject({
-        'own.js': deferring(spare, byQuery, `setInterval(() => ${byQuery}, 20).unref();`),
-        'ownChild.js': deferring(spare, `globalThis.done ??= ${byChild}`),
+        'own.js': deferring(spare, byQuery, "await own.query('SELECT 1')"),
         'real.js': deferring('process.env.DATABASE_URL', byQuery),
         'realChild.js': deferring('process.env.DATABASE_URL', byChild),
         'a.js': `import { replayBinding } from 'bisim';
         console.log(await replayBinding(process.argv[2], { steps: 10 }).then(({ report }) => report.verdict, String));`,
       });
       const own = await node(cwd, ['a.js', './own.js']);
-      const ownChild = await node(cwd, ['a.js', './ownChild.js']);
       await server().query('DROP DATABASE spare');
       expect(own.all).toBe('unknown');
-      expect(ownChild.all).toBe('unknown');
       expect((await node(cwd, ['a.js', './realChild.js'])).all).toMatch(/Child\.js:5.*stopped/);
       expect((await node(cwd, ['a.js', './real.js'])).all).toMatch(/real\.js:5.*it was stopped/);
     },
