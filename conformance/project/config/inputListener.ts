@@ -74,7 +74,7 @@ export function noteDeclaredFiles(
     ...specFolders.flatMap((folder) => inputNamesIn(folder).map((name) => join(folder, name))),
     ...specFolders,
     ...code,
-    ...code.flatMap(filesUnder),
+    ...code.flatMap(sourcesUnder),
     ...inRoot(clusters.flatMap((cluster) => [cluster.rules, cluster.config])),
   ]);
   const entries = [
@@ -95,12 +95,13 @@ export function noteProject(listener: InputListener | undefined, project: Projec
   }
 }
 
-function filesUnder(path: string): string[] {
+/** For code whose files Bisim cannot know, such as an adapter or a child process. */
+export function sourcesUnder(path: string): string[] {
   try {
     return readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
       const each = join(path, entry.name);
       if (!entry.isDirectory()) return sourceName.test(entry.name) ? each : [];
-      return foreignFolder.test(entry.name) ? [] : filesUnder(each);
+      return foreignFolder.test(entry.name) ? [] : sourcesUnder(each);
     });
   } catch {
     return [];

@@ -4,6 +4,7 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
+import type { ObservedRead } from '../../../base/io/observedReads.ts';
 import { stopGraceMs } from '../../library/ownProcess.ts';
 import { runVariable, type RunMessage, type RunOrder } from './watcherLink.ts';
 
@@ -13,6 +14,7 @@ export interface RunEnd {
   readonly output: string;
   /** The files whose edit may affect any check. */
   readonly settings: readonly string[];
+  readonly reads: readonly ObservedRead[];
 }
 
 const startEnvironmentPath = '/proc/self/environ';
@@ -49,17 +51,19 @@ export class RunProcess {
     signal: AbortSignal,
   ): Promise<RunEnd> {
     let output = '';
+    let reads: readonly ObservedRead[] = [];
     const settings: string[] = [];
     this.#child.on('message', (message: RunMessage) => {
       if ('paths' in message) watch(message.paths);
       else if ('settings' in message) settings.push(...message.settings);
+      else if ('reads' in message) reads = message.reads;
       else if ('output' in message) output += message.output;
     });
     if (signal.aborted) void this.stop();
     else this.#child.send(order, () => undefined);
     signal.addEventListener('abort', () => void this.stop(), { once: true });
     const exitCode = await this.#ended;
-    return { exitCode, output, settings };
+    return { exitCode, output, settings, reads };
   }
 
   async stop(): Promise<void> {

@@ -8,9 +8,9 @@
 import { once } from 'node:events';
 import { extname, resolve } from 'node:path';
 import { cachedBlocks } from '../../../base/codeCoverage/probes.ts';
+import { collectReads } from '../../../base/io/observedReads.ts';
 import { readText } from '../../../base/io/utf8.ts';
 import { isProjectFile } from '../../../base/userCode/codeClosure.ts';
-import { collectLoadedFiles } from '../../../base/userCode/loadedFiles.ts';
 import { environmentFiles, preloadedModules } from '../../../base/userCode/nodeOptions.ts';
 import { isTypeScript } from '../../../base/userCode/projectBuild.ts';
 import { preloadedFiles } from '../../../base/userCode/resolveImport.ts';
@@ -47,8 +47,8 @@ async function watch(command: CodeCommand, context: WatchContext): Promise<Outco
   const knownSettings = new Set<string>();
   const run = async (each: WatchedRun): Promise<RunResult> => {
     const current = next?.isAlive ? next : new RunProcess();
-    if (each.edits.some((path) => knownSettings.has(path))) isRerun = false;
-    const { exitCode, output, settings } = await current.run(
+    if (each.hasEditedData || each.edits.some((path) => knownSettings.has(path))) isRerun = false;
+    const { exitCode, output, settings, reads } = await current.run(
       { isRerun, edits: each.edits },
       each.watch,
       each.signal,
@@ -63,7 +63,7 @@ async function watch(command: CodeCommand, context: WatchContext): Promise<Outco
       context.progress.write(output);
       return exitProcess(exitCode);
     };
-    return { text: output, end };
+    return { text: output, end, reads };
   };
   try {
     return await watchCommand({ ...command, run }, context);
@@ -88,7 +88,8 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
     (settings) => link.send({ settings }),
   );
   const releaseParser = keepParser();
-  const takeLoadedFiles = collectLoadedFiles();
+  const takeReads = collectReads();
+  let startMs = Infinity;
   try {
     command.prepare?.();
     await warmUpLoader();
@@ -96,16 +97,14 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
     await withWatchdog(async () => {}, { timeoutMs: timerMsMax, activities: [] });
     if (!signal.aborted) await Promise.race([link.order, once(signal, 'abort')]);
     signal.throwIfAborted();
+    startMs = Date.now();
     notePreloads(inputs, context.cwd);
     const order = await link.order;
     // The run itself reports a file that cannot be read.
     void Promise.allSettled(order.edits.filter(isTypeScript).map(prepareCoverage));
     return await command.run({ ...context, inputs }, order);
   } finally {
-    const loaded = takeLoadedFiles();
-    inputs.files(loaded);
-    // `verify --changed` does not know which check has loaded JSON by a computed name.
-    inputs.settings(loaded.filter((path) => path.endsWith('.json')));
+    link.send({ reads: takeReads(startMs) });
     await releaseParser();
   }
 }

@@ -9,12 +9,14 @@
 import { relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import type { ObservedRead } from '../../../base/io/observedReads.ts';
 import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { printOutcome } from '../../reporters/reporters.ts';
 import type { CommandEnvironment, CommandFlags } from '../command.ts';
+import { ReadFiles } from './readFiles.ts';
 
 export interface WatchContext extends CommandEnvironment {
   /** Writes to stdout. */
@@ -26,12 +28,15 @@ export interface WatchContext extends CommandEnvironment {
 export interface WatchedRun extends WatchContext {
   /** What has changed since the previous run began. */
   readonly edits: readonly string[];
-  /** Takes the files and folders that the run reads. */
+  /** Whether that includes a file of which only a run has shown that it matters. */
+  readonly hasEditedData: boolean;
+  /** Takes the files and folders that the run is going to read. */
   readonly watch: (paths: readonly string[]) => void;
 }
 
 export interface RunResult {
   readonly text: string;
+  readonly reads?: readonly ObservedRead[];
   /** Makes it the result of the whole command. */
   readonly end: () => Outcome;
 }
@@ -48,6 +53,8 @@ export interface WatchedCommand {
   readonly warmUp?: () => Promise<void>;
 }
 
+const idleLine = 'watching for changes; press Ctrl-C to stop\n\n';
+const sourceName = /\.(?:[cm]?[jt]sx?|tla|cfg)$/;
 const pollMsMin = 40;
 /** Polling takes at most this part of the time, however many files there are. */
 const pollShare = 0.02;
@@ -63,39 +70,62 @@ export async function watchCommand(
   if (json || reporter.some(({ kind }) => kind !== 'text'))
     throw new UsageError('flags', '--watch prints text only', 'Remove --json and --reporter.');
   const watched = new WatchedFiles();
+  const read = new ReadFiles();
+  let edits: string[] = [];
+  let wasUnsettled = false;
   for (let isFirst = true; ; isFirst = false) {
-    const edits = [...watched.changed];
     watched.beginReading();
     const edited = new AbortController();
     const stop = (): void => edited.abort();
     context.signal.addEventListener('abort', stop);
     if (context.signal.aborted) stop();
-    const changed = untilChanged(watched, edited.signal).then(stop);
+    const changed = pollUntil(() => watched.scan() || watched.changed.size > 0, edited.signal);
+    void changed.then(stop);
     const print = (text: string): void => {
       if (!edited.signal.aborted) context.print(text);
     };
     const watch = (paths: readonly string[]): void => watched.add(paths);
-    const result = await command.run({ ...context, signal: edited.signal, print, edits, watch });
+    const hasEditedData = edits.some((path) => read.has(path));
+    const each = { ...context, signal: edited.signal, print, edits, hasEditedData, watch };
+    const result = await command.run(each);
     watched.endReading();
-    if (watched.changed.size > 0 || watched.paths.length === 0) stop();
+    read.add(withoutWatchedSources(result.reads ?? [], watched));
+    const unsettled = read.scan();
+    // A run that rewrites what it reads would never have a result.
+    edits = wasUnsettled ? [] : unsettled;
+    wasUnsettled = unsettled.length > 0;
+    if (edits.length > 0 || watched.changed.size > 0 || watched.paths.length === 0) stop();
     // Nothing that the user could edit would correct the command line.
     if (watched.paths.length === 0 && !context.signal.aborted) return result.end();
-    print(`${command.heading ?? ''}${result.text}watching for changes; press Ctrl-C to stop\n\n`);
+    const doubt = wasUnsettled ? unsettledLine(unsettled, context.cwd) : '';
+    print(`${command.heading ?? ''}${result.text}${doubt}${idleLine}`);
     if (isFirst && !edited.signal.aborted) await command.warmUp?.();
+    await pollUntil(() => edits.push(...read.poll()) > 0, edited.signal);
+    stop();
     await changed;
     context.signal.removeEventListener('abort', stop);
     if (context.signal.aborted) return stoppedWatching(command);
     do await sleep(quietMs);
     while (watched.scan());
-    context.print(terminalText(changeLine(watched, context.cwd)));
+    edits = [...new Set([...watched.changed, ...edits, ...read.scan()])];
+    context.print(terminalText(`${pathsText(edits, context.cwd)} changed; running again\n`));
   }
 }
 
-async function untilChanged(watched: WatchedFiles, signal: AbortSignal): Promise<void> {
-  for (let scanMs = 0; watched.changed.size === 0 && !signal.aborted;) {
+/** Which checks depend on a source or a spec is known. Any of them may read other files, such as JSON. */
+function withoutWatchedSources(
+  reads: readonly ObservedRead[],
+  { paths }: WatchedFiles,
+): ObservedRead[] {
+  const sources = new Set(paths.filter((path) => sourceName.test(path)));
+  return reads.filter(([path]) => !sources.has(path));
+}
+
+async function pollUntil(hasChanged: () => boolean, signal: AbortSignal): Promise<void> {
+  for (let scanMs = 0; !signal.aborted;) {
     await sleep(Math.max(pollMsMin, scanMs / pollShare), undefined, { signal }).catch(() => {});
     const startMs = performance.now();
-    watched.scan();
+    if (hasChanged()) return;
     // A pause of the whole process must not delay the next poll fiftyfold.
     scanMs = Math.min(performance.now() - startMs, 2 * scanMs + 1);
   }
@@ -113,11 +143,15 @@ export async function resultOf(
   return { text, end: () => outcome };
 }
 
-function changeLine({ changed }: WatchedFiles, cwd: string): string {
-  const [first = cwd, ...others] = changed;
-  const more = others.length === 0 ? '' : ` and ${others.length} more`;
-  return `${relative(cwd, first) || '.'}${more} changed; running again\n`;
+function pathsText(paths: readonly string[], cwd: string): string {
+  const [first = cwd, ...others] = paths;
+  return `${relative(cwd, first) || '.'}${others.length === 0 ? '' : ` and ${others.length} more`}`;
 }
+
+const unsettledLine = (paths: readonly string[], cwd: string): string =>
+  terminalText(
+    `note: ${pathsText(paths, cwd)} changed after this run had read it; if that was your edit, save it again\n`,
+  );
 
 function stoppedWatching({ name, subject }: WatchedCommand): Outcome {
   const summary = `stopped watching ${subject}`;

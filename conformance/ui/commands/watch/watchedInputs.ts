@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { foldersAbove, packageNameOf } from '../../../base/userCode/installedPackages.ts';
 import { isToolkit } from '../../../base/userCode/codeClosure.ts';
 import { packageFilesOf } from '../../../project/config/packageFiles.ts';
-import type { InputListener } from '../../../project/config/inputListener.ts';
+import { sourcesUnder, type InputListener } from '../../../project/config/inputListener.ts';
 import { projectRoot } from '../../../project/config/specFiles.ts';
 
 export function inputListener(
@@ -22,10 +22,11 @@ export function inputListener(
       files(own);
       onSettings?.(own);
     },
-    code({ entry, files: sources, packages, buildFiles = [], missingFiles = [] }) {
+    code({ entry, files: sources, packages, buildFiles = [], missingFiles = [], mayLoadOthers }) {
       const own = sources.filter((path) => !isToolkit(path));
       files([...own, ...buildFiles, ...missingFiles]);
       const root = projectRoot(dirname(entry));
+      if (mayLoadOthers) watch(sourcesUnder(root));
       const folders = foldersAbove(own);
       const names = packages.filter((name) => !isBuiltin(name)).map(packageNameOf);
       const installed = folders.flatMap((folder) =>

@@ -1,5 +1,6 @@
 /** The connection of a `RunProcess` to the watcher that has started it. */
 import { once } from 'node:events';
+import type { ObservedRead } from '../../../base/io/observedReads.ts';
 
 export const runVariable = 'BISIM_WATCHED_RUN';
 
@@ -13,6 +14,7 @@ export interface RunOrder {
 export type RunMessage =
   | { readonly paths: readonly string[] }
   | { readonly settings: readonly string[] }
+  | { readonly reads: readonly ObservedRead[] }
   | { readonly output: string };
 
 class WatcherLink {

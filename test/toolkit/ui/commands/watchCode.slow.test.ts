@@ -175,6 +175,59 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     expect(verdicts).toEqual(['ok', 'FAILED', 'ok', 'FAILED']);
   });
 
+  const prefixed = (expression: string) => `import * as fs from 'node:fs';
+    const prefix = ${expression};
+    export const written = (c: string) => prefix + c;`;
+
+  it.for([
+    {
+      kind: 'an installed ES module',
+      command: 'replay',
+      file: 'node_modules/prefix/value.js',
+      text: (value: string) => `export default '${value}';`,
+      others: {
+        'node_modules/prefix/package.json': '{"type":"module","main":"index.js"}',
+        'node_modules/prefix/index.js': "export { default } from './value.js';",
+        'src/helper.ts': prefixed("(await import('prefix')).default"),
+      },
+    },
+    {
+      kind: 'a data file',
+      command: 'verify',
+      file: 'data/prefix.txt',
+      text: (value: string) => value,
+      others: { 'src/helper.ts': prefixed("fs.readFileSync('data/prefix.txt', 'utf8')") },
+    },
+  ] as const)('runs again after an edit of $kind', async ({ command, file, text, others }) => {
+    const project = createProject({ ...others, [file]: text(''), 'specs/mutants.json': '[]' });
+    const watcher = startWatching(project, commands[command]);
+    expect((await watcher.result()).verdict).toBe('ok');
+    project.write({ [file]: text('!') });
+    expect((await watcher.result()).verdict).toBe('FAILED');
+  });
+
+  it('follows a computed import from its syntax error to its removal in mid-run', async () => {
+    const file = 'node_modules/lazy/prefix.mjs';
+    const project = createProject({
+      [file]: 'export default (',
+      'src/helper.ts': prefixed("(await import(['lazy', 'prefix.mjs'].join('/'))).default"),
+    });
+    const watcher = startWatching(project, commands.replay);
+    expect((await watcher.result()).verdict).toBe('ERROR');
+    project.write({ [file]: "export default ''; console.error('loaded');" });
+    await watcher.progress('loaded');
+    rmSync(join(project.root, file));
+    expect((await watcher.result()).verdict).toBe('ERROR');
+  });
+
+  it('has a result for code that rewrites what it reads', async () => {
+    const rewrite = "fs.writeFileSync('runs.txt', `${fs.readFileSync('runs.txt')}.`) ?? ''";
+    const project = createProject({ 'runs.txt': '', 'src/helper.ts': prefixed(rewrite) });
+    const { verdict, stdout } = await startWatching(project, commands.replay).result();
+    expect(verdict).toBe('ok');
+    expect(stdout).toContain('note: runs.txt changed after this run had read it');
+  });
+
   it('cancels a run that an edit has outdated', async () => {
     const project = createProject({
       'src/helper.ts':
@@ -187,7 +240,7 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
   });
 
   it('reports its checks before its mutants, and runs none that an edit leaves alone', async () => {
-    const project = createProject();
+    const project = createProject({ 'specs/Notes.tla': '---- MODULE Notes ----\n\n====\n' });
     const watcher = startWatching(project, commands.verify);
     expect((await watcher.result()).stderr).toMatch(/So far: every check has passed[^]*killed/);
     project.write({ 'specs/Notes.tla': '---- MODULE Notes ----\n====\n' });

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
 import type { ToyProject } from '../../toyProject.ts';
 
-const resultEnd = /^(ok|FAILED|INCONCLUSIVE|ERROR): .*\nwatching for changes.*\n\n$/m;
+const resultEnd =
+  /^(ok|FAILED|INCONCLUSIVE|ERROR): .*\n(?:note: .*\n)?watching for changes.*\n\n$/m;
 
 export function startWatching(
   project: ToyProject,
