@@ -13,6 +13,9 @@ import { holdOutputIn, type HeldOutput } from '../../base/userCode/heldOutput.ts
 import type { TaskError } from './runContext.ts';
 import { taskError } from './taskError.ts';
 
+/** The `workerData` of a thread that starts before there is a job, and so has time to prepare. */
+export const prestartedSetup = 'prestarted';
+
 /** A job, and the port on which its worker sends messages and receives a request to cancel. */
 export interface JobRequest<Job> {
   readonly job: Job;

@@ -9,7 +9,7 @@ import { createRequire } from 'node:module';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import type * as piscina from 'piscina';
 import { createHeldOutput, releaseOutput } from '../../base/userCode/heldOutput.ts';
-import { deserializeError, type Reply, type JobRequest } from './workerJob.ts';
+import { deserializeError, prestartedSetup, type Reply, type JobRequest } from './workerJob.ts';
 
 export { findBuiltWorker, resolveWorkerPath } from '../../base/installation/bundle.ts';
 
@@ -19,8 +19,6 @@ export interface WorkerPoolOptions {
    */
   readonly path: string;
   readonly threads: number;
-  /** Whether the first thread starts before there is a job. */
-  readonly startsAtOnce?: boolean;
   /** The value passed to each worker as `workerData`. */
   readonly setup?: unknown;
   readonly memoryMb?: number;
@@ -49,29 +47,54 @@ export class ThreadEnded extends Error {
   override readonly name = 'ThreadEnded';
 }
 
+function createPiscina(options: WorkerPoolOptions, minThreads: number): piscina.Piscina {
+  const { path, threads, setup, memoryMb } = options;
+  // Loaded lazily: that takes tens of milliseconds, and many commands start no pool.
+  const { Piscina } = createRequire(import.meta.url)('piscina') as typeof piscina;
+  return new Piscina({
+    filename: path,
+    name: 'run',
+    atomics: 'disabled',
+    minThreads,
+    maxThreads: threads,
+    idleTimeout: Infinity,
+    workerData: setup,
+    // Code from Node's compile cache has no counters for coverage, and another coverage tool would
+    // share the counters, and attribute what mutants ran to the project's tests.
+    ...((process.env['NODE_COMPILE_CACHE'] || process.env['NODE_V8_COVERAGE']) && {
+      env: { ...process.env, NODE_COMPILE_CACHE: '', NODE_V8_COVERAGE: '' },
+    }),
+    ...(memoryMb !== undefined && { resourceLimits: { maxOldGenerationSizeMb: memoryMb } }),
+  });
+}
+
+const prestarted = new Map<string, { readonly piscina: piscina.Piscina; readonly key: string }>();
+
+/** A thread copies the environment when it starts, and the config or a binding may change that later. */
+const keyOf = ({ threads, memoryMb }: WorkerPoolOptions): string =>
+  JSON.stringify([threads, memoryMb, process.env]);
+
+/** Starts threads of the next pool that has these options, so that they have loaded the toolkit by then. */
+export function prestartPool(options: Omit<WorkerPoolOptions, 'setup'>, count = 1): void {
+  const piscina = createPiscina({ ...options, setup: prestartedSetup }, count);
+  prestarted.set(options.path, { piscina, key: keyOf(options) });
+}
+
+function takePrestarted(options: WorkerPoolOptions): piscina.Piscina | undefined {
+  const early = prestarted.get(options.path);
+  prestarted.delete(options.path);
+  if (early?.key === keyOf(options)) return early.piscina;
+  void early?.piscina.destroy();
+  return undefined;
+}
+
 export class WorkerPool<Job, Result, Message = never> {
   readonly #piscina: piscina.Piscina;
   readonly #onThreadEnded: WorkerPoolOptions['onThreadEnded'];
   #closing: Promise<void> | undefined;
 
-  constructor({ path, threads, startsAtOnce, setup, memoryMb, onThreadEnded }: WorkerPoolOptions) {
-    // Loaded lazily: that takes tens of milliseconds, and many commands start no pool.
-    const { Piscina } = createRequire(import.meta.url)('piscina') as typeof piscina;
-    this.#piscina = new Piscina({
-      filename: path,
-      name: 'run',
-      atomics: 'disabled',
-      minThreads: startsAtOnce ? 1 : 0,
-      maxThreads: threads,
-      idleTimeout: Infinity,
-      workerData: setup,
-      // Code from Node's compile cache has no counters for coverage, and another coverage tool would
-      // share the counters, and attribute what mutants ran to the project's tests.
-      ...((process.env['NODE_COMPILE_CACHE'] || process.env['NODE_V8_COVERAGE']) && {
-        env: { ...process.env, NODE_COMPILE_CACHE: '', NODE_V8_COVERAGE: '' },
-      }),
-      ...(memoryMb !== undefined && { resourceLimits: { maxOldGenerationSizeMb: memoryMb } }),
-    });
+  constructor({ onThreadEnded, ...options }: WorkerPoolOptions) {
+    this.#piscina = takePrestarted(options) ?? createPiscina(options, 0);
     this.#onThreadEnded = onThreadEnded;
     if (onThreadEnded) this.#piscina.on('error', (error) => onThreadEnded(String(error)));
   }

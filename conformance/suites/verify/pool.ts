@@ -6,8 +6,9 @@
  * Invariant: When the run is aborted, every worker is notified, stops its JVM and replies before
  * the pool closes.
  */
+import { parallelMax } from '../../base/limits/limits.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
-import { findBuiltWorker, WorkerPool } from '../../project/tasks/workerPool.ts';
+import { findBuiltWorker, prestartPool, WorkerPool } from '../../project/tasks/workerPool.ts';
 import type { WorkerTask, TaskResult } from './task.ts';
 
 export interface TaskPool {
@@ -26,10 +27,19 @@ export interface PooledTask {
   readonly context: RunContext;
 }
 
-export async function openPool(context: RunContext, threads: number): Promise<TaskPool> {
+/** Each has threads of its own for a replay and for mutants, and a small edit needs no more. */
+const prestartedCount = 2;
+
+export function prestartTaskWorkers(): void {
+  const path = findBuiltWorker('./worker.js', import.meta.url);
+  if (path !== undefined) prestartPool({ path, threads: parallelMax }, prestartedCount);
+}
+
+/** The scheduler decides how many tasks run at once. */
+export async function openPool(context: RunContext): Promise<TaskPool> {
   const path = findBuiltWorker('./worker.js', import.meta.url);
   if (path === undefined) return createInlinePool(context);
-  const pool = new WorkerPool<PooledTask, TaskResult, TaskProgress>({ path, threads });
+  const pool = new WorkerPool<PooledTask, TaskResult, TaskProgress>({ path, threads: parallelMax });
   return {
     run: (task, tools) =>
       pool.run(

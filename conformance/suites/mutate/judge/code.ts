@@ -9,7 +9,13 @@
  */
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { encodeGraph } from '../../../tla/graph/saved/savedGraph.ts';
-import { ThreadEnded, resolveWorkerPath, WorkerPool } from '../../../project/tasks/workerPool.ts';
+import {
+  prestartPool,
+  ThreadEnded,
+  resolveWorkerPath,
+  WorkerPool,
+} from '../../../project/tasks/workerPool.ts';
+import { defaultLimits } from '../../../base/limits/limits.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { CodeJob, CodeResult, CodeStage, CodeTarget } from './codeWorker.ts';
 import { firstLine, killed } from './verdict.ts';
@@ -46,6 +52,12 @@ export function withIdleJudge<T>(
   return use(judge).finally(() => idle.push(judge));
 }
 
+export function prestartJudge(): void {
+  prestartPool({ path: workerPath(), threads: 1, memoryMb: defaultLimits.memoryMb });
+}
+
+const workerPath = (): string => resolveWorkerPath('./codeWorker.js', import.meta.url);
+
 let lastTargetId = 0;
 
 export function createCodeTarget(
@@ -61,10 +73,7 @@ export class CodeJudge {
   readonly #pool: WorkerPool<CodeJob, CodeResult, CodeStage>;
 
   constructor(options: { readonly threads: number; readonly memoryMb: number }) {
-    this.#pool = new WorkerPool({
-      ...options,
-      path: resolveWorkerPath('./codeWorker.js', import.meta.url),
-    });
+    this.#pool = new WorkerPool({ ...options, path: workerPath() });
   }
 
   /**

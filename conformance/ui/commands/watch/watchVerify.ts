@@ -1,6 +1,7 @@
 /** Implements `bisim verify --watch`. After the first run, only the checks that an edit affects run. */
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import { prestartTaskWorkers } from '../../../suites/verify/pool.ts';
 import type { VerifyFlags } from '../verify.ts';
 import { rejectConflictingFlags, runVerify } from '../verify/runVerify.ts';
 import { watchCode } from './watchCode.ts';
@@ -20,6 +21,7 @@ export async function watchVerify(flags: VerifyFlags, context: WatchContext): Pr
       // The search for consequences would delay a failure by seconds.
       run: (each, { isRerun }) =>
         runVerify({ ...flags, consequences: false, changed: isRerun }, each),
+      prepare: prestartTaskWorkers,
     },
     context,
   );
