@@ -2,7 +2,13 @@
 import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  backUpBuckets,
+  bucketsPart,
+  restoreBuckets,
+} from '../../../src/services/backup/bucketsPart.ts';
+import { readPart } from '../../../src/services/backup/parts.ts';
 import { Buckets } from '../../../src/storage/buckets/buckets.ts';
 import { directoryBuckets } from '../../../src/storage/buckets/directoryBuckets.ts';
 import { s3Buckets } from '../../../src/storage/buckets/s3Buckets.ts';
@@ -36,6 +42,22 @@ async function contentOf(buckets: Buckets, key: string, bytes: number): Promise<
   for await (const chunk of buckets.read('long', { key, bytes })) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
+
+it('backs up the buckets of an S3 archive, and restores them under another prefix', async () => {
+  const [from, to] = ['from/', 'to/'].map((prefix) => ({
+    kind: 's3' as const,
+    ...server.archive,
+    prefix,
+  }));
+  const [source, restored] = [from!, to!].map((archive) => new Buckets(s3Buckets(archive)));
+  onTestFinished(() => [source!, restored!].forEach((each) => each.close()));
+  const backup = await mkdtemp(join(tmpdir(), 'triad-backup-'));
+  onTestFinished(() => rm(backup, { recursive: true }));
+  await source!.put('long', 'export/é 1', Buffer.from('exported'));
+  await backUpBuckets(from!, backup, 'config');
+  await restoreBuckets(backup, (await readPart(backup, bucketsPart))!, to!);
+  expect((await contentOf(restored!, 'export/é 1', 8)).toString()).toBe('exported');
+});
 
 describe.each(['directory', 's3'] as const)('buckets backed by %s', (kind) => {
   it('lists the files of one bucket that have a key prefix', async () => {
