@@ -5,7 +5,7 @@
 import { showValue } from '../../../base/text/showValue.ts';
 import { reportsTrouble } from '../models/refusals.ts';
 import type { MarkedRows } from '../columns.ts';
-import { mayHoldOutcome } from './foreign/statuses.ts';
+import { isAboutMissingKey, mayHoldOutcome } from './foreign/statuses.ts';
 
 type Mark = MarkedRows['mark'];
 
@@ -42,7 +42,7 @@ export class UnreadOutcomes {
       field.wordType = typeof content === 'string' ? 'text' : 'other';
     field.isFlag &&= flagMarks.has(content);
     const mark = field.isFlag ? flagMarks.get(content) : reportsTrouble(content) && 'trouble';
-    if (!mark) return;
+    if (!mark || isAboutMissingKey(name, content)) return;
     if (!field.groups.has(mark)) field.groups.set(mark, { sample: showValue(content), rows: [] });
     this.#waiting.push(field.groups.get(mark)!.rows);
   }

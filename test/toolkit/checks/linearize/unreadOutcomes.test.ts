@@ -60,6 +60,15 @@ it.each([
   expect(await verdictOf(column, calls)).toBe('ok');
 });
 
+it.each([
+  ['found', '', 'true', 'false'],
+  ['http', '200', '200', '404'],
+  ['reply', 'DONE', 'DONE', 'NotFound'],
+])('fails a lost write although %s marks the empty read', async (column, put, hit, miss) => {
+  const calls = [`put a ${put}`, `get a ${hit}`, `get  ${miss}`];
+  expect(await verdictOf(column, calls)).toBe('violation');
+});
+
 it('fails a stale read that a flag only describes', async () => {
   const calls = ['put a false', 'put b false', 'get b false', 'get a true'];
   expect(await verdictOf('from_cache', calls)).toBe('violation');

@@ -30,6 +30,14 @@ export const statusAdvice =
 /** The names of a flag that says whether a read found its key. */
 export const foundFlags: readonly string[] = ['found', 'exists', 'present'];
 
+export const missingKeyWords: RegExp = /^(?:err)?(?:(?:key)?notfound|no(?:such)?key)$/;
+
+/** Whether a field only says if a read has found its key, which succeeds either way. */
+export const isAboutMissingKey = (name: string, content: unknown): boolean =>
+  foundFlags.includes(name.toLowerCase()) ||
+  content === 404 ||
+  (typeof content === 'string' && missingKeyWords.test(normalizeWord(content)));
+
 /** `info` is left out, because it is more often the level of a log line. */
 const isOutcomeWord = (word: string): boolean =>
   (Object.hasOwn(statusAliases, word) && word !== 'info') ||
