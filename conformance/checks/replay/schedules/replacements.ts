@@ -11,12 +11,7 @@
  * a doubt (`doubts.ts`).
  */
 import { types } from 'node:util';
-import {
-  captureSite,
-  functionOf,
-  placesOf,
-  type CallSite,
-} from '../../../base/runtime/callSites.ts';
+import { captureSite, placesOf, type CallSite } from '../../../base/runtime/callSites.ts';
 import { thread } from '../../../base/runtime/storeHost.ts';
 import { filesLoadedFor, originalOf } from '../../../base/userCode/loadModule.ts';
 
@@ -64,14 +59,13 @@ export class Replacements {
   /** Intercepts the replacement of the instances in what `start` has returned. */
   watch(subject: unknown, runningAction: () => RunningAction | undefined): void {
     const { actions } = originalOf(this.binding);
-    const onReplacement: OnReplacement = (owner, accessor) => {
+    const onReplacement: OnReplacement = (owner, accessor, spellings) => {
       const running = runningAction();
-      const site = captureSite(accessor);
-      const [place, caller] = placesOf(site);
+      const [place, caller] = placesOf(captureSite(accessor));
       if (running === undefined || !this.isBindingFile(place?.file)) return;
       const { action, hasReturned } = running;
       this.#actions.add(action);
-      const isOtherFunction = hasReturned && !mayContinueAt(site, action, actions[action]);
+      const isOtherFunction = hasReturned && !mayReplaceItself(actions[action], spellings);
       if (isOtherFunction || this.isBindingFile(caller?.file) || hasAsyncMethod(owner))
         this.#indirectActions.add(action);
     };
@@ -84,20 +78,22 @@ export class Replacements {
   }
 }
 
-/** After an await, the stack may have lost the action that called a function. */
-function mayContinueAt(site: CallSite, action: string, own: unknown): boolean {
-  if (!types.isAsyncFunction(own)) return false;
-  return [action, (own as Accessor).name].includes(functionOf(site));
+/** After an await, the stack may have lost the action that called a function, but its text shows that. */
+function mayReplaceItself(action: unknown, spellings: readonly string[]): boolean {
+  if (!types.isAsyncFunction(action)) return false;
+  const text = String(action).replaceAll(/\s|={2,}/g, '');
+  return spellings.some((each) => text.includes(each));
 }
 
-type OnReplacement = (owner: object, accessor: Accessor) => void;
+/** `spellings` are the ways in which code may write this replacement, without spaces. */
+type OnReplacement = (owner: object, accessor: Accessor, spellings: readonly string[]) => void;
 
 function watchFields(owner: object, onReplacement: OnReplacement): void {
   for (const [key, initial] of dataFieldsOf(owner)) {
     if (!hasAsyncMethod(initial)) continue;
     let value = initial;
     const set = (next: unknown): void => {
-      if (next !== value) onReplacement(owner, set);
+      if (next !== value) onReplacement(owner, set, [`.${key}=`, ']=', 'Object.assign(']);
       value = next;
     };
     Object.defineProperty(owner, key, { get: () => value, set });
@@ -110,7 +106,7 @@ function watchEntries(map: Map<unknown, unknown>, onReplacement: OnReplacement):
   for (const name of ['set', 'delete'] as const) {
     const original: Accessor = map[name].bind(map);
     const method = (...args: unknown[]): unknown => {
-      if (keys.has(args[0])) onReplacement(map, method);
+      if (keys.has(args[0])) onReplacement(map, method, [`.${name}(`]);
       return Reflect.apply(original, map, args);
     };
     Object.defineProperty(map, name, { value: method, configurable: true });

@@ -90,6 +90,10 @@ describe.each<[string, Action]>([
     (system) => rewrite(system.store).then(() => void (system.client = new Client(system.store))),
   ],
   ['a function whose promise an async action returns', async (system) => compact(system)],
+  [
+    'a function with the name of its action',
+    { compact: async (system: System) => compact(system) }.compact,
+  ],
   ['an action that calls the store itself', losesUpdate],
   ['a function that the action calls', (system) => reconnect(system)],
 ])('a replacement in %s', (_, action) => {
