@@ -4,6 +4,7 @@
  * as `bisim replay` does.
  */
 import { dirname, resolve } from 'node:path';
+import { codeClosure } from '../../base/userCode/codeClosure.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { GapId } from '../../base/verdict/gapKinds.ts';
 import { isStrict, type GapPolicy } from '../../base/verdict/gapPolicy.ts';
@@ -46,11 +47,17 @@ export async function findFileToMeasure(
 ): Promise<{ readonly file?: string; readonly gaps: readonly Gap[] }> {
   if (!isStrict(policy) || mode !== 'edges') return { gaps: partialRunGaps(policy) };
   // A value may rely on the test's mocks, so only a file that `verify` runs too can stand for it.
-  const file = path === from ? (await readListing(from)).bindings[0] : path;
+  const file = path === from ? await listedImportOf(from) : path;
   if (file === undefined) return { gaps: [valueGap(binding.name)] };
   return (await readListing(file)).hasOthers
     ? { gaps: partialRunGaps(policy) }
     : { file, gaps: [] };
+}
+
+async function listedImportOf(test: string): Promise<string | undefined> {
+  const { bindings } = await readListing(test);
+  const { files } = codeClosure(test);
+  return bindings.find((path) => files.includes(path));
 }
 
 export function registerCodeCoverageTest(suite: Suite, file: string, from: string): void {

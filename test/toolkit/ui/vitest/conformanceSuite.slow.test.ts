@@ -190,17 +190,23 @@ conformanceSuite('./lockBinding.ts', options);
 conformanceSuite({ ...lock, name: 'unlisted' }, options);
 `;
     write('test/strict.test.ts', test);
+    write('test/copy.ts', readFileSync(path('test/lockBinding.ts'), 'utf8'));
+    write(
+      'test/strictCopy.test.ts',
+      test.replace('./lockBinding', './copy').split("conformanceSuite('")[0]!,
+    );
     const guard = 'if (client === "root") return lock;';
     const source = exampleFiles['src/lock.ts']!;
     write('src/lock.ts', source.replace(/function ask\(.*\n/, `$&  ${guard}\n`));
     try {
       const { stdout, stderr } = await waitForExit(startVitest(['run', 'strict']));
       expect(stdout.match(/× .* every branch of the code has run/g)).toHaveLength(3);
-      expect(stdout).toMatch(/Tests +3 failed/);
+      expect(stderr).toContain('[unmeasured-code] lock was given as a value');
       expect(stderr).toContain('[unmeasured-code] unlisted was given as a value');
       expect(stderr).toContain('[unrun-code] 1 branch of src/lock.ts never ran');
     } finally {
-      rmSync(path('test/strict.test.ts'));
+      for (const name of ['strict.test', 'strictCopy.test', 'copy'])
+        rmSync(path(`test/${name}.ts`));
       write('src/lock.ts', source);
     }
   },
