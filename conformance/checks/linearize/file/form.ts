@@ -39,6 +39,8 @@ export interface HistoryForm {
   readonly positions?: 'trusted' | 'ignored';
   /** Whether a custom model's `partition` may separate the operations on one key. */
   readonly partitions?: 'model' | 'keys';
+  /** Declares that an operation which ended without a status succeeded, whatever its other fields say. */
+  readonly statuses?: 'ok';
   /** The name of the field or column that has each role, such as `{ process: 'client' }`. */
   readonly fields?: Readonly<Partial<Record<Field, string>>>;
 }
@@ -60,6 +62,7 @@ export const formChoices: { readonly [Name in FormChoice]: readonly (HistoryForm
   replies: ['ignored', 'refusals', 'previous'],
   positions: ['trusted', 'ignored'],
   partitions: ['model', 'keys'],
+  statuses: ['ok'],
 };
 
 /** An inferred choice for which the file also allows another reading. */

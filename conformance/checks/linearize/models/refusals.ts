@@ -17,7 +17,7 @@ export const conditionalWrites: ReadonlySet<string> = new Set(
 );
 
 const receiptWord =
-  /^(?:true|t|yes|y|applied|accepted|acknowledged|committed|created|updated|inserted|deleted|removed|replaced|written|saved|queued|enqueued)$/i;
+  /^(?:true|t|yes|y|applied|accepted|acked|acknowledged|committed|created|updated|inserted|deleted|removed|replaced|written|saved|queued|enqueued)$/i;
 const troubleWord = /(?:\b|_)(?:err|fail|time|conflict|reject|refus|abort|denied|unavail|not?\b)/i;
 const outcomeField = /^(?:(?:http_?)?status(?:_?code)?|code|ok|success|result|outcome)$/i;
 
@@ -31,13 +31,10 @@ export function mayBeRefusal(reply: unknown): boolean {
   return isObject(reply) && (Object.values(reply).includes(false) || hasSuspectField(reply));
 }
 
-const isTroubleText = (part: unknown): boolean =>
+export const isTroubleText = (part: unknown): boolean =>
   typeof part === 'string' && troubleWord.test(part);
 
 export const isReceiptWord = (word: string): boolean => receiptWord.test(word);
-
-export const reportsTrouble = (content: unknown): boolean =>
-  typeof content === 'number' ? isHttpError(content) : isTroubleText(content);
 
 /** Any unknown phrase may be an error, whereas an identifier has digits. */
 function isSuspectText(text: string): boolean {

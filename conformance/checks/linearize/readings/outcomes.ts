@@ -6,18 +6,19 @@ import { showValue } from '../../../base/text/showValue.ts';
 import { FAIL, INFO, type Columns, type MarkedRows } from '../columns.ts';
 import { readOperations } from '../evidence.ts';
 import { isZero } from '../file/foreign/adapter.ts';
-import { statusAdvice } from '../file/foreign/statuses.ts';
+import { statusAdvice, wordsOf } from '../file/foreign/statuses.ts';
+import { isReceiptWord } from '../models/refusals.ts';
 import type { Check, Reading, Searched } from './reading.ts';
 
 export function* outcomeReadings(check: Check, { verdict }: Searched): Iterable<Reading> {
   for (const marked of check.columns.markedRows ?? []) {
-    const { name, sample, mark, isOutcomeWord } = marked;
+    const { name, sample, isOutcomeWord } = marked;
     // The reader's own gap already prevents this pass.
     if (isOutcomeWord && verdict === 'ok') continue;
-    const rows = failedRows(check.columns, marked);
+    const { rows, mayHaveLanded } = failedRows(check.columns, marked);
     if (rows.length === 0) continue;
-    // An error may have come after the effect, which can explain a violation.
-    const status = mark === 'trouble' && verdict !== 'ok' ? INFO : FAIL;
+    // A call that timed out may still have its effect, which can explain a violation.
+    const status = mayHaveLanded && verdict !== 'ok' ? INFO : FAIL;
     yield {
       id: 'ignored-field',
       name,
@@ -30,22 +31,38 @@ export function* outcomeReadings(check: Check, { verdict }: Searched): Iterable<
   }
 }
 
-/** Empty if the rest of the history shows that the mark has another meaning. */
-function failedRows(columns: Columns, { rows, isOutcomeWord }: MarkedRows): number[] {
-  const { count, names, op, result, table } = columns;
-  const marked = new Set(rows);
-  if (marked.size === count) return [];
-  const isRead = (row: number): boolean => readOperations.has(names[op[row]!]!);
-  const reads = [...op.keys()].filter(isRead);
-  const writes = [...op.keys()].filter((row) => !isRead(row));
-  const failedWrites = writes.filter((row) => marked.has(row));
+interface Failures {
+  readonly rows: readonly number[];
+  readonly mayHaveLanded: boolean;
+}
+
+const none: Failures = { rows: [], mayHaveLanded: false };
+
+/** There are none if the rest of the history shows that the mark has another meaning. */
+function failedRows(columns: Columns, marked: MarkedRows): Failures {
+  const { count, names, op } = columns;
+  const { rows, mark, name, isOutcomeWord } = marked;
+  if (rows.length === count) return none;
+  if (mark === 'trouble') return { rows, mayHaveLanded: true };
+  const areReads = names.map((each) => readOperations.has(each));
+  const readCount = op.reduce((sum, id) => sum + Number(areReads[id]), 0);
+  const reads = rows.filter((row) => areReads[op[row]!]);
+  const writes = rows.filter((row) => !areReads[op[row]!]);
+  const isNamed = isOutcomeWord || (mark === 'unset' && wordsOf(name).some(isReceiptWord));
   // A field such as `is_write` follows from the operation.
-  if (failedWrites.length === writes.length && !isOutcomeWord) return [];
+  if (writes.length === count - readCount && !isNamed) return none;
   // A field that is the same for all reads may be about writes alone.
-  if (reads.every((row) => marked.has(row))) return failedWrites;
-  const hasResult = (row: number): boolean =>
-    result[row] !== 0 && !isZero(table.value(result[row]!));
-  return rows.some((row) => isRead(row) && hasResult(row)) ? [] : [...marked];
+  if (reads.length === readCount) return { rows: writes, mayHaveLanded: false };
+  return haveResults(columns, reads) ? none : { rows, mayHaveLanded: true };
+}
+
+/** A read that failed returns nothing, or a placeholder such as -1, which nobody has written. */
+function haveResults({ result, value, to, table }: Columns, reads: readonly number[]): boolean {
+  const results = new Set(reads.map((row) => result[row]!));
+  const [first, second] = [...results].filter((id) => id !== 0 && !isZero(table.value(id)));
+  return (
+    second !== undefined || (first !== undefined && (value.includes(first) || to.includes(first)))
+  );
 }
 
 function withStatus(columns: Columns, rows: readonly number[], code: number): Columns {

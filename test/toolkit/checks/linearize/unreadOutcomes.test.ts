@@ -10,7 +10,7 @@ const folder = mkdtempSync(join(tmpdir(), 'bisim-outcomes-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Each call is "op value extra", and they follow each other on one key. */
-async function verdictOf(column: string, calls: readonly string[]): Promise<string> {
+async function verdictOf(column: string, calls: readonly string[], form = {}): Promise<string> {
   const rows = calls.map((call, i) => {
     const [op, value, extra] = call.split(' ');
     const cells = op === 'put' ? `${value},` : `,${value}`;
@@ -18,7 +18,7 @@ async function verdictOf(column: string, calls: readonly string[]): Promise<stri
   });
   const file = join(folder, 'history.csv');
   writeFileSync(file, [`process,op,key,value,result,invoke,return,${column}`, ...rows].join('\n'));
-  return (await linearizeFiles([file], {})).verdict;
+  return (await linearizeFiles([file], { form })).verdict;
 }
 
 describe.each([
@@ -27,6 +27,11 @@ describe.each([
   ['failed', '0', '1'],
   ['reply', 'DONE', 'REFUSED'],
   ['http', '200', '503'],
+  ['landed', 't', 'f'],
+  ['dropped', 'no', 'yes'],
+  ['grpc', '0', '9'],
+  ['reply', 'OK', 'ECONNREFUSED'],
+  ['reply', '-', 'ConditionalCheckFailedException'],
 ])('with the column %s', (column, success, failure) => {
   const writes = [`put a ${success}`, `put b ${failure}`];
 
@@ -36,6 +41,21 @@ describe.each([
 
   it('does not fail a read that misses a marked write', async () => {
     expect(await verdictOf(column, [...writes, `get a ${success}`])).toBe('unknown');
+  });
+
+  it('passes that read if all calls are declared to have succeeded', async () => {
+    const calls = [...writes, `get b ${success}`];
+    expect(await verdictOf(column, calls, { statuses: 'ok' })).toBe('ok');
+  });
+
+  it('does not fail if one marked write has landed, and another has not', async () => {
+    const calls = [...writes, `get b ${success}`, `put c ${failure}`, `get b ${success}`];
+    expect(await verdictOf(column, calls)).toBe('unknown');
+  });
+
+  it('does not fail the placeholder of a marked read', async () => {
+    const calls = [`put a ${success}`, `get -1 ${failure}`, `get a ${success}`];
+    expect(await verdictOf(column, calls)).toBe('unknown');
   });
 
   it('fails a read that is stale in every reading', async () => {
@@ -54,6 +74,8 @@ it.each([
   ['from_cache', ['put a false', 'get a true', 'get a false']],
   ['is_write', ['put a true', 'get a false']],
   ['timeout_ms', ['put a 500', 'get a 500']],
+  ['latency_ms', ['put a 450', 'get a 20', 'put b 230', 'get b 12']],
+  ['is_deleted', ['put a false', 'get a false']],
   ['attempt', ['put a 1', 'put b 2', 'get b 1']],
   ['landed', ['put a true', 'put b false', 'put c true', 'get c true', 'get c false']],
 ])('passes with the harmless column %s', async (column, calls) => {
