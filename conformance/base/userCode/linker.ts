@@ -139,6 +139,7 @@ async function importModule(
   const query = /\?.*/.exec(name)?.[0] ?? '';
   const path = findOwnFile(module, name.replace(query, ''), loader.esmResolve);
   if (path === undefined) return loader.import(name);
+  if (isJson(path)) return createRequire(path)(path);
   const isCompiled = javaScript.leadsToTypeScript(path);
   if (isCompiled && javaScript.isCommonJs(path))
     return namespaceOf(evaluateOnce(module, path, false, context));
@@ -160,6 +161,7 @@ function requireModule(module: RunningModule, name: string, context: LoadContext
   if (isModuleApi(name)) return withLinkedRequire(loader(name) as object, module, context);
   if (isTypeScript(name) || isBuiltin(name) || packageNameOf(name) === 'bisim') return loader(name);
   const path = findOwnFile(module, name, loader.resolve);
+  if (path !== undefined && isJson(path)) return createRequire(path)(path);
   if (path !== undefined && javaScript.leadsToTypeScript(path))
     return evaluateOnce(module, path, false, context);
   const isLeftToNode =
@@ -168,6 +170,9 @@ function requireModule(module: RunningModule, name: string, context: LoadContext
     ? requireAsNode(module, name)
     : loader(name);
 }
+
+/** Node loads it, because jiti fails on a file that holds only a number or a string. */
+const isJson = (path: string): boolean => path.endsWith('.json');
 
 /** jiti would compile an ES module that is required, although Node may have evaluated it already. */
 function requireAsNode({ filename, require: loader }: RunningModule, name: string): unknown {
@@ -278,7 +283,7 @@ function withDefaultExport(exports: unknown, name: string): unknown {
   const members = Object(exports) as object;
   const isEsModule = types.isModuleNamespaceObject(exports) || '__esModule' in members;
   // In JSON, `default` is a key like any other.
-  const isDataKey = name.endsWith('.json') && Object.keys(members).includes('default');
+  const isDataKey = isJson(name) && Object.keys(members).includes('default');
   return isEsModule || ('default' in members && !isDataKey) ? exports : asOwnDefault(exports);
 }
 

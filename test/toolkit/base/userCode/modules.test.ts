@@ -38,6 +38,10 @@ const lenientPrograms: Readonly<Record<string, Files>> = {
     'main.ts': `import limits from './limits.json'; export const result = limits.default;`,
     'limits.json': { default: 1 },
   },
+  'JSON that holds only a number': {
+    'main.ts': `import limit from './limit.json'; export const result = limit;`,
+    'limit.json': '1',
+  },
   'variables with the names of CommonJS': {
     'main.ts': `import { createRequire } from 'node:module';
       const require = createRequire(import.meta.url), __dirname = import.meta.dirname;
