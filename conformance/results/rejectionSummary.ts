@@ -1,7 +1,6 @@
 /** The sentences that say where and why a spec rejects a trace. */
 import { shorten } from '../base/text/shorten.ts';
 import { citation } from '../project/recording/recording.ts';
-import type { Conjunct } from '../tla/value/conjunct.ts';
 import type { EventLocation, NamedCall, Rejection } from './schemas/validateReport.ts';
 
 const valueCharsMax = 400;
@@ -47,6 +46,3 @@ export function rejectionCause(rejection: Rejection): string {
     ? `${subject} there`
     : `${subject}: TLC cannot compare the recorded values`;
 }
-
-export const falseGuardLine = ({ text, file, line }: Conjunct): string =>
-  `the guard that is false there: ${text} (${file}, line ${line})`;

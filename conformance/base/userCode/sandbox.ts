@@ -22,8 +22,6 @@ interface Class {
   readonly prototype: object;
 }
 
-export const isInSandbox = (): boolean => runInThisContext('globalThis') !== globalThis;
-
 /** Jest gives each test file a copy of `process`, which Node itself does not use. */
 export const realProcess = (): NodeJS.Process => runInThisContext('process') as NodeJS.Process;
 

@@ -150,7 +150,9 @@ it('blocks if a reference that only rises names the row of another call', async 
     await db.get('audit');
     direct.records['featured'] = { by, id: direct.counters['posts']! };
   };
-  expect(await verdictOf({ Publish }, { Publish: { by: ['ann', 'bob'] } })).not.toBe('ok');
+  expect(await verdictOf({ Publish }, { Publish: { by: ['ann', 'bob'] } })).toBe(
+    'excused-difference',
+  );
 });
 
 describe('a number that only rises, in a field called id', () => {

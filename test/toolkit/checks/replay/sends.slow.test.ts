@@ -208,8 +208,9 @@ describe('a deterministic binding may send', () => {
       { start: `await ask(ports.store, 'reset'); ${wrapStore}`, sell: 'await shop.store.put();' },
     ],
   ])('%s', async (_, parts) => {
-    const { all } = await replay(parts);
-    expect(all).not.toContain('the code sends');
+    const { all, exitCode } = await replay(parts);
+    // A stopped send would exit with 2. These bindings are only too simple to pass.
+    expect(exitCode, all).toBe(4);
     expect(received.length).toBeGreaterThan(10);
   });
 

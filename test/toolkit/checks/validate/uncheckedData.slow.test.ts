@@ -83,6 +83,7 @@ describe('a recording', () => {
     [{ ...takeEvent, callEndDate: '2024-01-01T10:00:00Z' }, 'unknown'],
     [{ ...takeEvent, beginday: 'Monday', endday: 'Friday' }, 'unknown'],
     [{ ...takeEvent, endpoint: '10.0.0.1:80', sender: 3 }, 'ok'],
+    [{ ...takeEvent, endpoint: 'node-1:80' }, 'ok'],
     [{ ...takeEvent, c: 'ann', data: { c: 'ann' } }, 'ok'],
     [{ ...takeEvent, env: 'test', process_id: 7, action_id: 1, end_user: 'x' }, 'ok'],
     [{ ...takeEvent, lock: 'door', progress: 1, actions: 2 }, 'ok'],
