@@ -4,11 +4,12 @@
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { cacheFolder } from '../cache/cache.ts';
+import { isObject } from '../collections/isObject.ts';
 
 /** A path, with its stamp just before it was first read. */
 export type ObservedRead = readonly [path: string, stamp: string];
@@ -20,66 +21,111 @@ interface Announcement {
 
 const channelName = 'bisim-reads';
 /** Node's own loaders of modules use these functions too. */
-const readers = ['readFile', 'open', 'readdir', 'opendir'];
+const readers = ['readFile', 'open', 'readdir', 'opendir', 'copyFile', 'cp'];
+const probes = ['exists', 'access', 'stat', 'lstat'];
 /** Leaves out an editor's temporary files. */
-const lastingName = /^[^.#].*[^~]$/;
+const lastingName = /^[^.#].*(?<!~)$/;
 
-const { readdirSync, statSync } = fs;
+const missingStamp = '/missing';
+/** For a path of which the code has only asked whether it exists. */
+export const presentStamp = '/present';
 
-let isObserving = false;
+const { existsSync, readdirSync, statSync } = fs;
 
-function inspect(path: string): { readonly stamp: string; readonly changeMs: number } {
+export const readFolderUnobserved = (path: string): fs.Dirent[] =>
+  readdirSync(path, { withFileTypes: true });
+
+function inspect(path: string, isProbe: boolean): Announcement {
   try {
-    const stats = statSync(path);
-    const { ino, size, mtimeMs, ctimeMs: changeMs } = stats;
-    if (stats.isFile()) return { stamp: `${ino} ${size} ${mtimeMs} ${changeMs}`, changeMs };
-    const names = stats.isDirectory() ? readdirSync(path) : [];
-    return { stamp: names.filter((name) => lastingName.test(name)).join('/'), changeMs };
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats === undefined) return { read: [path, missingStamp], changeMs: 0 };
+    return { read: [path, isProbe ? presentStamp : stampOf(path, stats)], changeMs: stats.ctimeMs };
   } catch {
-    return { stamp: '/missing', changeMs: 0 };
+    return { read: [path, missingStamp], changeMs: 0 };
   }
 }
 
-/** Changes when a file is written, or when a folder gains or loses a name. */
-export const stampOfRead = (path: string): string => inspect(path).stamp;
+function stampOf(path: string, stats: fs.Stats): string {
+  if (stats.isFile()) return `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
+  const names = stats.isDirectory() ? readdirSync(path) : [];
+  return names.filter((name) => lastingName.test(name)).join('/');
+}
+
+/** Differs from `known` once a file is written, or a folder gains or loses a name. */
+export const stampOfRead = (path: string, known: string | undefined): string =>
+  inspect(path, known === presentStamp).read[1];
+
+type Note = (target: unknown, isProbe: boolean) => void;
+
+let note: Note | undefined;
+
+/** Treats a file as one that this thread has read. */
+export function noteRead(path: string): void {
+  observeReads();
+  note?.(path, false);
+}
 
 /** Call it before this thread loads the user's code. It does nothing outside a watched run. */
 export function observeReads(): void {
-  if (isObserving || getEnvironmentData(channelName) !== true) return;
-  isObserving = true;
+  if (note !== undefined || getEnvironmentData(channelName) !== true) return;
+  note = createAnnouncer();
+  for (const name of [...readers, ...probes]) {
+    beforeEachRead(fs, name, note);
+    beforeEachRead(fs, `${name}Sync`, note);
+    if (name in fs.promises) beforeEachRead(fs.promises, name, note);
+  }
+  if ('loadEnvFile' in process) beforeEachRead(process, 'loadEnvFile', note);
+  syncBuiltinESMExports();
+}
+
+function createAnnouncer(): Note {
   const channel = new BroadcastChannel(channelName);
   channel.unref();
   const ownFolders = [resolve(cacheFolder(process.env)), '/proc/', '/sys/'];
   const seen = new Set<string>();
-  const note = (target: unknown): void => {
-    if (typeof target !== 'string' && !(target instanceof URL)) return;
-    const path = resolve(target instanceof URL ? fileURLToPath(target) : target);
-    if (seen.has(path) || ownFolders.some((folder) => path.startsWith(folder))) return;
-    seen.add(path);
-    const { stamp, changeMs } = inspect(path);
-    channel.postMessage({ read: [path, stamp], changeMs } satisfies Announcement);
+  return (target, isProbe) => {
+    const path = pathOf(target);
+    if (path === undefined) return;
+    const key = `${isProbe} ${path}`;
+    if (seen.has(key) || ownFolders.some((folder) => path.startsWith(folder))) return;
+    seen.add(key);
+    channel.postMessage(inspect(path, isProbe));
   };
-  for (const name of readers) {
-    beforeEachRead(fs, name, note);
-    beforeEachRead(fs, `${name}Sync`, note);
-    beforeEachRead(fs.promises, name, note);
-  }
-  syncBuiltinESMExports();
 }
 
-function beforeEachRead(holder: object, name: string, note: (target: unknown) => void): void {
+function beforeEachRead(holder: object, name: string, onRead: Note): void {
   const original = Reflect.get(holder, name) as (...args: unknown[]) => unknown;
-  const opensFile = /^open(?:Sync)?$/.test(name);
+  const baseName = name.replace(/Sync$/, '');
   const wrapped = (...args: unknown[]): unknown => {
-    if (!opensFile || isReadOnly(args[1])) note(args[0]);
+    const [target = '.env', flags] = args;
+    if (baseName !== 'open' || opensForReading(flags)) onRead(target, probes.includes(baseName));
+    if (args.some(isRecursive)) for (const path of pathsUnder(target)) onRead(path, false);
     return original(...args);
   };
   Reflect.set(holder, name, Object.setPrototypeOf(wrapped, original));
 }
 
-function isReadOnly(flags: unknown): boolean {
+function opensForReading(flags: unknown): boolean {
   if (typeof flags === 'number') return flags === fs.constants.O_RDONLY;
-  return typeof flags !== 'string' || flags === 'r';
+  return typeof flags !== 'string' || flags.startsWith('r');
+}
+
+const isRecursive = (options: unknown): boolean =>
+  isObject(options) && options['recursive'] === true;
+
+function pathsUnder(target: unknown): string[] {
+  try {
+    const folder = pathOf(target)!;
+    return readdirSync(folder, { recursive: true }).map((name) => join(folder, String(name)));
+  } catch {
+    // The call itself reports what is wrong with its path.
+    return [];
+  }
+}
+
+function pathOf(target: unknown): string | undefined {
+  if (target instanceof URL) return fileURLToPath(target);
+  return typeof target === 'string' ? resolve(target) : undefined;
 }
 
 /**
@@ -97,9 +143,11 @@ export function collectReads(): (startMs: number) => ObservedRead[] {
       announced.push(queued.message as Announcement);
     channel.close();
     const lasting = announced.filter(
-      ({ read: [path], changeMs }) => changeMs < startMs || fs.existsSync(path),
+      ({ read: [path], changeMs }) => changeMs < startMs || existsSync(path),
     );
-    // The first stamp of each path is the one that stays.
-    return [...new Map(lasting.map(({ read }) => read).reverse())];
+    const stamps = new Map<string, string>();
+    for (const [path, stamp] of lasting.map(({ read }) => read))
+      if ((stamps.get(path) ?? presentStamp) === presentStamp) stamps.set(path, stamp);
+    return [...stamps];
   };
 }

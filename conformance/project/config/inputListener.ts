@@ -1,9 +1,9 @@
 /** Tells a watcher which files a run reads, as early as each is known, so that even a run that fails has them. */
-import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { baselinePathOf } from '../../base/io/configNames.ts';
+import { noteRead, readFolderUnobserved } from '../../base/io/observedReads.ts';
 import { inputNamesIn } from '../../base/io/watchedFiles.ts';
-import { codeClosure, type CodeClosure } from '../../base/userCode/codeClosure.ts';
+import { codeClosure, isToolkit, type CodeClosure } from '../../base/userCode/codeClosure.ts';
 import type { LoadedConfig } from '../../config.ts';
 import { modelSources } from './modelSources.ts';
 import type { Project } from './project.ts';
@@ -13,12 +13,11 @@ export interface InputListener {
   /** Files or folders, which need not exist. */
   files(paths: readonly string[]): void;
   code(closure: CodeClosure): void;
-  /** Files whose edit may affect any check, such as the config. */
-  settings(paths: readonly string[]): void;
 }
 
 /** An adapter's run may write compiled files beside these. */
-const sourceName = /\.(?:[cm]?[jt]s|py|go|rs|java|kt|cs|rb|exs?|erl|c|cc|cpp|h|hpp|zig)$/;
+const sourceName =
+  /\.(?:[cm]?[jt]sx?|py|go|rs|java|kt|scala|clj|[cf]s|rb|php|pl|lua|exs?|erl|hs|ml|c|cc|cpp|h|hpp|zig|swift|dart|jl|sh|sql)$/;
 
 /** These hold packages or what a build has written. */
 const foreignFolder = /^(?:\..*|node_modules|target|build|venv|vendor)$/;
@@ -46,7 +45,7 @@ export function noteModel(
 
 /** For code that runs before every check. */
 export function noteSettings(listener: InputListener | undefined, entry: string): void {
-  listener?.settings(tryClosure(entry).files);
+  listener?.files(tryClosure(entry).files.filter((path) => !isToolkit(path)));
 }
 
 /** Call it before the config is loaded. */
@@ -95,10 +94,18 @@ export function noteProject(listener: InputListener | undefined, project: Projec
   }
 }
 
-/** For code whose files Bisim cannot know, such as an adapter or a child process. */
-export function sourcesUnder(path: string): string[] {
+const notedRoots = new Set<string>();
+
+/** For code whose files Bisim cannot know, such as an adapter or a child process. Any source may be one. */
+export function noteUnknownSources(root: string): void {
+  if (notedRoots.has(root)) return;
+  notedRoots.add(root);
+  for (const path of sourcesUnder(root)) noteRead(path);
+}
+
+function sourcesUnder(path: string): string[] {
   try {
-    return readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
+    return readFolderUnobserved(path).flatMap((entry) => {
       const each = join(path, entry.name);
       if (!entry.isDirectory()) return sourceName.test(entry.name) ? each : [];
       return foreignFolder.test(entry.name) ? [] : sourcesUnder(each);

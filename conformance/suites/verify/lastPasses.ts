@@ -58,7 +58,7 @@ export class LastPasses {
   constructor(
     project: Project,
     { config, path: configPath }: ConfigFile,
-    request: SelectionOptions,
+    request: SelectionOptions & { readonly passSeries?: string | undefined },
     context: RunContext,
   ) {
     const { options, selectedModels } = select(project, request);
@@ -78,7 +78,7 @@ export class LastPasses {
       .map(({ name, path }) => ({ names: [name], models: [], path }));
     this.#checks = [...bindings, ...races];
     // A part of a project accepts gaps that the whole does not.
-    const extent = [request.tier === 'long', request.only, request.shard];
+    const extent = [request.tier === 'long', request.only, request.shard, request.passSeries];
     // This code runs before every check.
     const setUp = [configPath, ...preloadedFiles(process.cwd()).filter(isProjectFile)].map(
       (path) => codeVersion(project.root, codeClosure(path)).hash,

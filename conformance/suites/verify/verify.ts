@@ -59,6 +59,8 @@ export interface VerifyRequest {
    * not run. A run that records or updates the baseline leaves out none. Default: false.
    */
   readonly changed?: boolean | undefined;
+  /** Under `--watch`, only the passes of the same series count for `changed`. */
+  readonly passSeries?: string | undefined;
   /** Runs only this part of the selected checks. */
   readonly shard?: Shard | undefined;
   /** How many tasks run at once. Replaces the `parallel` of the project's config. */

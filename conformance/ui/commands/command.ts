@@ -37,6 +37,7 @@ export interface CommandEnvironment {
   readonly modelFlags?: FlagModelRequest | undefined;
   /** Present under `--watch`. */
   readonly inputs?: InputListener | undefined;
+  readonly passSeries?: string;
 }
 
 export interface CommandContext extends CommandEnvironment {

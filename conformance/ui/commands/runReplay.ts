@@ -18,7 +18,7 @@ import {
 import { nearestConfig } from '../../base/io/configNames.ts';
 import { writtenCfg } from '../../project/config/flagModel/store.ts';
 import { noteConfig, noteDeclaredFiles, noteModel } from '../../project/config/inputListener.ts';
-import { sourcesUnder, type InputListener } from '../../project/config/inputListener.ts';
+import { noteUnknownSources, type InputListener } from '../../project/config/inputListener.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { loadConfig } from '../../config.ts';
 import { findCode, type NamedCode } from '../../project/config/namedCode.ts';
@@ -120,7 +120,7 @@ async function replayNamed(
     const request = { from, modelFlags, cfg, module, timeout: flags.timeout, inputs };
     return replayOpened(await openAnyBinding(path, request), flags, context);
   }
-  inputs?.files(sourcesUnder(projectRoot(adapter.cwd)));
+  if (inputs !== undefined) noteUnknownSources(projectRoot(adapter.cwd));
   const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
   const files = await specFiles({
     from,

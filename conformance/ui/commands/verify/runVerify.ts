@@ -58,6 +58,7 @@ function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<Ve
     tier: storedTier(tier ?? 'default'),
     isTierExplicit: tier !== undefined,
     changed: flags.changed,
+    passSeries: context.passSeries,
     bail: flags.bail,
     consequences: flags.consequences,
     shard: flags.shard,

@@ -2,7 +2,7 @@
  * Watches the files that runs were seen to read, such as data and installed packages. There may be
  * thousands, and a run may write them itself, so they are polled in turns and only between runs.
  */
-import { stampOfRead, type ObservedRead } from '../../../base/io/observedReads.ts';
+import { presentStamp, stampOfRead, type ObservedRead } from '../../../base/io/observedReads.ts';
 
 const pathsPerPoll = 200;
 
@@ -11,19 +11,16 @@ export class ReadFiles {
   readonly #stamps = new Map<string, string>();
   #unpolled: string[] = [];
 
-  has(path: string): boolean {
-    return this.#stamps.has(path);
-  }
-
   add(reads: readonly ObservedRead[]): void {
-    for (const [path, stamp] of reads) this.#stamps.set(path, stamp);
+    for (const [path, stamp] of reads)
+      if (stamp !== presentStamp || !this.#stamps.has(path)) this.#stamps.set(path, stamp);
   }
 
   /** Returns the paths that have changed since they were last read or scanned. */
   scan(paths: Iterable<string> = this.#stamps.keys()): string[] {
     return [...paths].filter((path) => {
       const known = this.#stamps.get(path);
-      this.#stamps.set(path, stampOfRead(path));
+      this.#stamps.set(path, stampOfRead(path, known));
       return this.#stamps.get(path) !== known;
     });
   }

@@ -12,8 +12,8 @@ export interface RunEnd {
   /** Null if the process was killed, or did not start. */
   readonly exitCode: number | null;
   readonly output: string;
-  /** The files whose edit may affect any check. */
-  readonly settings: readonly string[];
+  /** The files that the checks import. */
+  readonly imports: readonly string[];
   readonly reads: readonly ObservedRead[];
 }
 
@@ -52,10 +52,10 @@ export class RunProcess {
   ): Promise<RunEnd> {
     let output = '';
     let reads: readonly ObservedRead[] = [];
-    const settings: string[] = [];
+    const imports: string[] = [];
     this.#child.on('message', (message: RunMessage) => {
       if ('paths' in message) watch(message.paths);
-      else if ('settings' in message) settings.push(...message.settings);
+      else if ('imports' in message) imports.push(...message.imports);
       else if ('reads' in message) reads = message.reads;
       else if ('output' in message) output += message.output;
     });
@@ -63,7 +63,7 @@ export class RunProcess {
     else this.#child.send(order, () => undefined);
     signal.addEventListener('abort', () => void this.stop(), { once: true });
     const exitCode = await this.#ended;
-    return { exitCode, output, settings, reads };
+    return { exitCode, output, imports, reads };
   }
 
   async stop(): Promise<void> {

@@ -5,7 +5,9 @@
  *
  * Invariant: no process loads the user's code for more than one run, or before the order for it.
  */
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
 import { cachedBlocks } from '../../../base/codeCoverage/probes.ts';
 import { collectReads } from '../../../base/io/observedReads.ts';
@@ -15,7 +17,6 @@ import { environmentFiles, preloadedModules } from '../../../base/userCode/nodeO
 import { isTypeScript } from '../../../base/userCode/projectBuild.ts';
 import { preloadedFiles } from '../../../base/userCode/resolveImport.ts';
 import { timerMsMax, withWatchdog } from '../../../base/userCode/watchdog.ts';
-import { exitCodes } from '../../../base/verdict/exitCodes.ts';
 import { warmUpCompiler, warmUpLoader } from '../../../project/binding/warmUpLoader.ts';
 import { noteSettings, type InputListener } from '../../../project/config/inputListener.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
@@ -27,12 +28,12 @@ import { RunProcess } from './runProcess.ts';
 import { resultOf, watchCommand } from './watchCommand.ts';
 import type { RunResult, WatchContext, WatchedCommand, WatchedRun } from './watchCommand.ts';
 import { inputListener } from './watchedInputs.ts';
-import { watcherLink, type RunOrder } from './watcherLink.ts';
+import { watcherLink } from './watcherLink.ts';
 
 export interface CodeCommand extends Pick<WatchedCommand, 'name' | 'subject' | 'flags'> {
   /** Does what it can for `run` without reading a file of the project. */
   readonly prepare?: () => void;
-  readonly run: (context: CommandEnvironment, order: RunOrder) => Promise<Outcome>;
+  readonly run: (context: CommandEnvironment) => Promise<Outcome>;
 }
 
 export function watchCode(command: CodeCommand, context: WatchContext): Promise<Outcome> {
@@ -43,22 +44,22 @@ async function watch(command: CodeCommand, context: WatchContext): Promise<Outco
   // Node reads these as soon as a process starts, which must then be after the edit.
   const canStartEarly = preloadedModules().length === 0 && environmentFiles().length === 0;
   let next: RunProcess | undefined;
-  let isRerun = false;
-  const knownSettings = new Set<string>();
+  let series = randomUUID();
+  const imported = new Set<string>();
+  // Any check may depend on another file, such as the config, data or the script of a child process.
+  const hasKnownUsers = (path: string): boolean =>
+    /\.(?:tla|cfg)$/.test(path) || (imported.has(path) && !path.endsWith('.json'));
   const run = async (each: WatchedRun): Promise<RunResult> => {
     const current = next?.isAlive ? next : new RunProcess();
-    if (each.hasEditedData || each.edits.some((path) => knownSettings.has(path))) isRerun = false;
-    const { exitCode, output, settings, reads } = await current.run(
-      { isRerun, edits: each.edits },
+    if (!each.edits.every(hasKnownUsers)) series = randomUUID();
+    const { exitCode, output, imports, reads } = await current.run(
+      { series, edits: each.edits },
       each.watch,
       each.signal,
     );
-    for (const path of settings) knownSettings.add(path);
+    for (const path of imports) imported.add(path);
     next = canStartEarly && !context.signal.aborted ? new RunProcess() : undefined;
     if (exitCode === null || output === '') return resultOf(crashOf(command), command, each);
-    // An error may have ended the run before its checks.
-    isRerun ||=
-      !each.signal.aborted && exitCode !== exitCodes.usage && exitCode !== exitCodes.environment;
     const end = (): never => {
       context.progress.write(output);
       return exitProcess(exitCode);
@@ -85,7 +86,7 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
   const { signal } = context;
   const inputs = inputListener(
     (paths) => link.send({ paths }),
-    (settings) => link.send({ settings }),
+    (imports) => link.send({ imports }),
   );
   const releaseParser = keepParser();
   const takeReads = collectReads();
@@ -102,7 +103,7 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
     const order = await link.order;
     // The run itself reports a file that cannot be read.
     void Promise.allSettled(order.edits.filter(isTypeScript).map(prepareCoverage));
-    return await command.run({ ...context, inputs }, order);
+    return await command.run({ ...context, inputs, passSeries: order.series });
   } finally {
     link.send({ reads: takeReads(startMs) });
     await releaseParser();
@@ -114,7 +115,10 @@ async function prepareCoverage(path: string): Promise<void> {
   await cachedBlocks(readText(path), extname(path));
 }
 
+/** A preloaded module such as dotenv has read its files before any read could be observed. */
 function notePreloads(inputs: InputListener, cwd: string): void {
-  inputs.settings(environmentFiles().map((path) => resolve(cwd, path)));
+  const usual = preloadedModules().length === 0 ? [] : ['.env', ...readdirSync(cwd)];
+  const names = [...environmentFiles(), ...usual.filter((name) => name.startsWith('.env'))];
+  inputs.files(names.map((name) => resolve(cwd, name)));
   for (const path of preloadedFiles(cwd).filter(isProjectFile)) noteSettings(inputs, path);
 }

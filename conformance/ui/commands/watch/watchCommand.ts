@@ -28,8 +28,6 @@ export interface WatchContext extends CommandEnvironment {
 export interface WatchedRun extends WatchContext {
   /** What has changed since the previous run began. */
   readonly edits: readonly string[];
-  /** Whether that includes a file of which only a run has shown that it matters. */
-  readonly hasEditedData: boolean;
   /** Takes the files and folders that the run is going to read. */
   readonly watch: (paths: readonly string[]) => void;
 }
@@ -85,9 +83,7 @@ export async function watchCommand(
       if (!edited.signal.aborted) context.print(text);
     };
     const watch = (paths: readonly string[]): void => watched.add(paths);
-    const hasEditedData = edits.some((path) => read.has(path));
-    const each = { ...context, signal: edited.signal, print, edits, hasEditedData, watch };
-    const result = await command.run(each);
+    const result = await command.run({ ...context, signal: edited.signal, print, edits, watch });
     watched.endReading();
     read.add(withoutWatchedSources(result.reads ?? [], watched));
     const unsettled = read.scan();
@@ -112,7 +108,7 @@ export async function watchCommand(
   }
 }
 
-/** Which checks depend on a source or a spec is known. Any of them may read other files, such as JSON. */
+/** Those are watched by their content, and also during a run. */
 function withoutWatchedSources(
   reads: readonly ObservedRead[],
   { paths }: WatchedFiles,

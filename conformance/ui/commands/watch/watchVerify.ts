@@ -19,8 +19,7 @@ export async function watchVerify(flags: VerifyFlags, context: WatchContext): Pr
       subject: 'the project',
       flags,
       // The search for consequences would delay a failure by seconds.
-      run: (each, { isRerun }) =>
-        runVerify({ ...flags, consequences: false, changed: isRerun }, each),
+      run: (each) => runVerify({ ...flags, consequences: false, changed: true }, each),
       prepare: prestartTaskWorkers,
     },
     context,

@@ -5,15 +5,15 @@ import type { ObservedRead } from '../../../base/io/observedReads.ts';
 export const runVariable = 'BISIM_WATCHED_RUN';
 
 export interface RunOrder {
-  /** Whether an earlier run has come to its end, with the settings that still apply. */
-  readonly isRerun: boolean;
+  /** Runs of one series differ only in specs and imported sources, so a pass may stand for later ones. */
+  readonly series: string;
   /** The paths that have changed since the previous run. */
   readonly edits: readonly string[];
 }
 
 export type RunMessage =
   | { readonly paths: readonly string[] }
-  | { readonly settings: readonly string[] }
+  | { readonly imports: readonly string[] }
   | { readonly reads: readonly ObservedRead[] }
   | { readonly output: string };
 

@@ -198,11 +198,47 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
       text: (value: string) => value,
       others: { 'src/helper.ts': prefixed("fs.readFileSync('data/prefix.txt', 'utf8')") },
     },
+    {
+      kind: 'a folder that the code copies',
+      command: 'replay',
+      file: 'fixtures/a/prefix.txt',
+      text: (value: string) => value,
+      others: {
+        'src/helper.ts': prefixed(`(() => {
+          const copy = fs.mkdtempSync('.copy');
+          fs.cpSync('fixtures', copy, { recursive: true });
+          const text = fs.readFileSync(copy + '/a/prefix.txt', 'utf8');
+          fs.rmSync(copy, { recursive: true });
+          return text;
+        })()`),
+      },
+    },
+    {
+      kind: 'a script that a package runs',
+      command: 'verify',
+      file: 'scripts/prefix.cjs',
+      text: (value: string) => `process.stdout.write('${value}');`,
+      others: {
+        'node_modules/run/package.json': '{}',
+        'node_modules/run/index.js': `module.exports = (file) => require('child_process').execFileSync(process.execPath, [file]);`,
+        'src/helper.ts': prefixed("(await import('run')).default('scripts/prefix.cjs')"),
+      },
+    },
   ] as const)('runs again after an edit of $kind', async ({ command, file, text, others }) => {
     const project = createProject({ ...others, [file]: text(''), 'specs/mutants.json': '[]' });
     const watcher = startWatching(project, commands[command]);
     expect((await watcher.result()).verdict).toBe('ok');
     project.write({ [file]: text('!') });
+    expect((await watcher.result()).verdict).toBe('FAILED');
+  });
+
+  it('runs again when a file appears that the code has looked for', async () => {
+    const project = createProject({
+      'src/helper.ts': prefixed("fs.existsSync('.local') ? '!' : ''"),
+    });
+    const watcher = startWatching(project, commands.replay);
+    expect((await watcher.result()).verdict).toBe('ok');
+    project.write({ '.local': '' });
     expect((await watcher.result()).verdict).toBe('FAILED');
   });
 
