@@ -15,7 +15,7 @@ const importsAdapter = (path: string, name: string): boolean =>
   new RegExp(`['"\`]bisim/${name}['"\`]`).test(codeOf(path));
 
 export const namesScratchDatabase = (path: string): boolean =>
-  importsAdapter(path, 'postgres') && /\bscratchDatabase\b/.test(codeOf(path));
+  /\bscratchDatabase\b/.test(codeOf(path));
 
 /** The option may also be a variable, or a shorthand. */
 const externalOption = /[{,]\s*['"]?external['"]?\s*(?:[,}]|:(?!\s*false\b))/;
@@ -36,9 +36,11 @@ function sourcesOf(...entries: string[]): string[] {
 export const mayWrapExternalStore = (entry: string): boolean =>
   sourcesOf(entry).some(wrapsExternalStore);
 
-/** Whether the call is reached does not matter, so that a doubt keeps the real database closed. */
-export const mayDeclareScratch = (...entries: string[]): boolean =>
-  sourcesOf(...entries).some(namesScratchDatabase);
+/** A doubt keeps the real database closed: the call need not be reached, and another file may re-export it. */
+export function mayDeclareScratch(...entries: string[]): boolean {
+  const files = sourcesOf(...entries);
+  return files.some(namesScratchDatabase) && files.some((path) => importsAdapter(path, 'postgres'));
+}
 
 /** Whether a binding has a scratch store or an external one, as far as its sources show. */
 export const usesDatabase = (entry: string): boolean =>

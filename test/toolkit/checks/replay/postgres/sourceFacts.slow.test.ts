@@ -18,6 +18,7 @@ function writeEntry(text: string): string {
     'entry.ts': text,
     'app.ts': '',
     'other.ts': '',
+    'kit.ts': "export * from 'bisim/postgres';",
     'shared.ts': `${header} import './app.ts'; export const db = scratchDatabase({}); export type Db = typeof db;`,
     'helpers.ts': `${header} export const open = (fake) => fake ?? scratchDatabase({});`,
   };
@@ -31,6 +32,8 @@ it.each([
   [true, "await import('./shared.ts');"],
   [true, "if (wanted) await import('./shared.ts');"],
   [true, "import { open } from './helpers.ts'; open();"],
+  [true, "import { scratchDatabase } from './kit.ts'; scratchDatabase({});"],
+  [false, "import './kit.ts';"],
   [false, "import type { Db } from './shared.ts'; let db: Db;"],
   [false, "// import './shared.ts';"],
   [false, "import { scratchDatabase } from './other.ts'; scratchDatabase();"],
