@@ -53,6 +53,13 @@ const importAdvice =
 const undeclaredAdvice = `${importAdvice} If this binding has no scratch database, import no file that names \`scratchDatabase\`.`;
 const schemaAdvice = 'Give the migrations the pool that `schema` receives, in place of a URL.';
 
+/** Whether no code of the user has begun the running work. `imports` marks the work of that code's imports. */
+export const isToolkitWork = (imports: AsyncLocalStorage<object>): boolean =>
+  !imports.getStore() &&
+  !currentHost() &&
+  !thread.closings?.getStore() &&
+  !isBegunByExternalStore();
+
 const noAnswer = (): Stop => ({ refusal: new Promise(() => undefined) });
 
 const stopperOf =
@@ -332,9 +339,7 @@ export class ConnectionGuard {
     // It may clean up after an external store.
     if (closing !== undefined)
       return this.#externalDatabases.size > 0 ? undefined : { ...closing, mayRead: false };
-    // A job itself starts only the toolkit's own children.
-    const isToolkit = this.#imports.getStore() === undefined && !isBegunByExternalStore();
-    const tenant = isToolkit ? undefined : this.#backgroundTenant();
+    const tenant = isToolkitWork(this.#imports) ? undefined : this.#backgroundTenant();
     return tenant?.code.isGuarded === true ? { ...tenant, mayRead: true } : undefined;
   }
 }

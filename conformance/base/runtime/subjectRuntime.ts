@@ -48,6 +48,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   controller: Controller | undefined;
   hasExternalStore = false;
   hasBegunAction = false;
+  hasBegunStop = false;
   /** Whether the latest call of the binding is that of an action. */
   isInAction = false;
   /** Whether a store may now decide the order of events, so that the run may not repeat. */
@@ -165,10 +166,13 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
 
   /** Runs a function of the binding inside the runtime. A synchronous result stays synchronous. */
   run<T>(call: () => T | PromiseLike<T>, isAction = false): T | PromiseLike<T> {
+    const earlierFailure = this.failure;
     const result = this.enter(call, isAction);
     if (typeof (result as Partial<PromiseLike<T>> | undefined)?.then !== 'function') return result;
     return new Promise<T>((resolve, reject) => {
       this.pendingCalls.add(reject);
+      // The call may be waiting for the answer to a send that was stopped before its first `await`.
+      if (this.failure !== earlierFailure) this.fail(this.error);
       this.wake();
       const onSettled =
         <V>(finish: (value: V) => void) =>

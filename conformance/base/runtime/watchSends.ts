@@ -40,6 +40,9 @@ function wrap<This extends object>(
   Reflect.set(holder, name, Object.setPrototypeOf(wrapped, original));
 }
 
+/** PostgreSQL's Terminate holds no data. A pool that ends sends it even on connections that no call has used. */
+const terminate = Buffer.from('X\0\0\0\x04');
+
 const ignore = (): void => undefined;
 
 /** Lasts as long as the thread. */
@@ -70,6 +73,7 @@ function watchStreams(watcher: SendWatcher): void {
   });
   for (const name of ['_write', '_writev'])
     wrap(net.Socket.prototype, name, (socket, args, proceed) => {
+      if (args[0] instanceof Buffer && terminate.equals(args[0])) return proceed();
       const send = sendOf(socket);
       const error = send && watcher.judge(send);
       if (error === undefined) return proceed();
@@ -88,6 +92,8 @@ function watchHttp2(watcher: SendWatcher): void {
     const session = connect() as http2.ClientHttp2Session;
     const { hostname: host, port, protocol } = new URL(authority as string);
     const send = { host, port: Number(port || (protocol === 'http:' ? 80 : 443)), socket: session };
+    // An error also reaches the session through its socket.
+    watcher.judge({ ...send, isOpening: true });
     wrap(session, 'request', (_session, _args, proceed) => {
       const error = watcher.judge(send);
       if (error !== undefined) throw error;

@@ -9,10 +9,12 @@
  *
  * A binding also resets and observes an external store without the wrapper. It may therefore send
  * anywhere before its first action. Afterwards, all but its actions may reach those servers and the
- * store's, though background work only on the connections that the binding's calls have used.
+ * store's. The application may use the same server, so `stop`, `close` and background work get only the
+ * connections that the binding's calls have opened, or that the store, `start` or `observe` have used.
  *
  * What a child process or a thread sends cannot be seen, so starting one counts as a send to a server
- * named `process:curl` or `thread`. An import and `start` may start any.
+ * named `process:curl` or `thread`. An import and `start` may start any, and all calls of the binding but
+ * its actions may repeat their command lines.
  *
  * Invariant: a send that was stopped ends the run with an error, even if the code swallows it.
  */
@@ -22,7 +24,7 @@ import { Socket } from 'node:net';
 import { UsageError } from '../errors/usageError.ts';
 import { interceptChildren } from '../postgres/confinement/children.ts';
 import { commandsOf } from '../postgres/confinement/commandLine.ts';
-import { connectionGuard } from '../postgres/ownConnections.ts';
+import { connectionGuard, isToolkitWork } from '../postgres/ownConnections.ts';
 import { adapterMark } from '../postgres/pgCalls.ts';
 import { callerLine } from '../postgres/refusal.ts';
 import { captureSite, traceOrigins } from '../runtime/callSites.ts';
@@ -35,36 +37,29 @@ import { nextTurn, realTimers } from '../runtime/realTimers.ts';
 import { covers, isChild, parseServer, serverName } from '../runtime/serverNames.ts';
 import type { SocketAddress } from '../runtime/socketAddress.ts';
 import { commandScope, currentHost, thread } from '../runtime/storeHost.ts';
+import type { SubjectRuntime } from '../runtime/subjectRuntime.ts';
 import { watchSends, type Send, type SendWatcher } from '../runtime/watchSends.ts';
 import { mayWrapExternalStore } from './scratchImport.ts';
-
-/** What the guard needs of an instance's runtime. */
-interface Sender {
-  readonly hasExternalStore: boolean;
-  readonly isOpeningStore: boolean;
-  readonly hasBegunAction: boolean;
-  /** Whether the latest call of the binding is that of an action. */
-  readonly isInAction: boolean;
-  fail(error: Error): void;
-}
 
 /** The instances of one binding, since it was loaded. */
 interface Run {
   readonly declared: readonly SocketAddress[];
-  latest: Sender;
+  latest: SubjectRuntime;
   hasBegunAction: boolean;
   /** What `start` has sent before it was known to wrap an external store. */
   unconfirmed: Error | undefined;
 }
 
 /** The code `background-send` is for work that no instance has begun, such as a module's timer. */
-function sendError(send: Send, outcome: string): UsageError {
+function sendError({ declared }: Run, sends: readonly Send[], outcome: string): UsageError {
+  const send = sends[0]!;
   const server = serverName(send);
+  const servers = new Set([...declared, ...sends].map(serverName));
   const isBackground = currentHost() === undefined;
   const remedy = isBackground
     ? 'Keep that client from connecting in this test, or end it without a last message, with `disconnect` or `destroy` in place of `quit`.'
     : 'Replace that client by an object with async methods.';
-  const declaration = `set \`deterministic: { servers: ['${server}'] }\``;
+  const declaration = `set \`deterministic: { servers: ['${[...servers].join("', '")}'] }\``;
   return new UsageError(
     isBackground ? 'background-send' : 'send',
     `the code ${isChild(server) ? 'starts' : 'sends to'} ${server} at ${callerLine(undefined, send.site)}, which the binding does not declare; ${outcome}`,
@@ -75,7 +70,10 @@ function sendError(send: Send, outcome: string): UsageError {
 }
 
 /** The guard of databases confines these to the scratch database, and reports them as a gap. */
-const databaseChild = /^(thread|process:(node|psql|pg_\w+))$/;
+const databaseChild = /^process:(psql|pg_\w+|createdb|dropdb)$/;
+
+/** These words of the shell and programs for files send nothing, and start no other program. */
+const localCommand = /^(cd|echo|printf|export|set|unset|exit|true|false|test|\[|fi|done|mkdir|rm)$/;
 
 /** An action may import a module, which then starts a logger's thread, or needs a compiler's helper. */
 const isLoadingModule = (): boolean =>
@@ -103,6 +101,7 @@ class SendGuard implements SendWatcher {
   /** Those that are open to all but the actions. */
   readonly #setUpServers = new Set<string>();
   readonly #setUpSockets = new WeakSet<object>();
+  readonly #setUpCommandLines = new Set<string>();
   /** Between an import and its first instance: what each socket had read when it last sent. */
   #unanswered: Map<Socket, number> | undefined;
   readonly #imports = new AsyncLocalStorage<object>();
@@ -132,7 +131,7 @@ class SendGuard implements SendWatcher {
   }
 
   /** An instance is about to start. One that is not deterministic has no `sender`, and ends the guard. */
-  begin(sender: Sender | undefined, servers: readonly string[]): void {
+  begin(sender: SubjectRuntime | undefined, servers: readonly string[]): void {
     const earlier = this.#openImport === undefined ? this.#run : undefined;
     this.#openImport = undefined;
     this.#unanswered = undefined;
@@ -165,11 +164,16 @@ class SendGuard implements SendWatcher {
   }
 
   judge(send: Send): Error | undefined {
-    const run = this.#run;
     const { socket, isOpening } = send;
     if (socket instanceof Socket) this.#unanswered?.set(socket, isOpening ? -1 : socket.bytesRead);
-    if (run === undefined || this.#allows(run, send)) return undefined;
-    const error = sendError(send, 'it was stopped');
+    return this.#judgeAll([send]);
+  }
+
+  #judgeAll(sends: readonly Send[]): Error | undefined {
+    const run = this.#run;
+    const refused = sends.filter((send) => run !== undefined && !this.#allows(run, send));
+    if (run === undefined || refused.length === 0) return undefined;
+    const error = sendError(run, refused, 'it was stopped');
     this.#stopped ??= error;
     run.latest.fail(error);
     currentHost()?.fail(error);
@@ -178,19 +182,21 @@ class SendGuard implements SendWatcher {
 
   /** Throws to stop a child. `args` is its command line, which is empty for a thread. */
   judgeChild(args: readonly string[]): undefined {
-    const host: unknown = currentHost();
-    const latest = this.#run?.latest;
-    const isToolkit = !host && !this.#imports.getStore() && !isClosing() && !isExternalWork();
-    if (isToolkit) return;
-    const isStarting = host === latest && !latest?.hasBegunAction;
-    const isSetUp = isStarting || this.#isImporting || isLoadingModule();
-    const programs = commandsOf(args).map(({ program }) => `process:${program || 'sh'}`);
-    for (const name of args.length === 0 ? ['thread'] : programs) {
-      if (connectionGuard().hasScratchDatabase && databaseChild.test(name)) continue;
-      if (isSetUp) this.#setUpServers.add(name);
-      const error = isSetUp ? undefined : this.judge({ host: name });
-      if (error !== undefined) throw error;
-    }
+    if (isToolkitWork(this.#imports)) return;
+    const host = currentHost() as SubjectRuntime | undefined;
+    const line = args.join('\0');
+    const isStarting = host === this.#run?.latest && !host?.hasBegunAction;
+    if (isStarting || this.#isImporting || isLoadingModule())
+      return void this.#setUpCommandLines.add(line);
+    const mayRepeat = args.length > 0 && (host === undefined ? isClosing() : !host.isInAction);
+    if (mayRepeat && this.#setUpCommandLines.has(line)) return;
+    const programs = commandsOf(args)
+      .filter(({ program, words }) => program !== words[0] || !localCommand.test(program))
+      .map(({ program }) => `process:${program || 'sh'}`)
+      .filter((name) => !(connectionGuard().hasScratchDatabase && databaseChild.test(name)));
+    const names = args.length === 0 ? ['thread'] : programs;
+    const error = this.#judgeAll(names.map((name) => ({ host: name })));
+    if (error !== undefined) throw error;
   }
 
   get #isImporting(): boolean {
@@ -201,7 +207,7 @@ class SendGuard implements SendWatcher {
     const { socket = {}, isOpening = false } = send;
     const { latest, declared } = run;
     const name = serverName(send);
-    const host: unknown = currentHost();
+    const host = currentHost() as SubjectRuntime | undefined;
     if (adapterMark in socket) this.#scratchServers.add(name);
     // A callback of an external store runs in its instance.
     if (isExternalWork() && host === undefined) {
@@ -211,18 +217,21 @@ class SendGuard implements SendWatcher {
     if (this.#scratchServers.has(name) || this.#storeSockets.has(socket)) return true;
     if (this.#ownServers.has(name) || declared.some((each) => covers(each, send))) return true;
     if (this.#isImporting) return true;
+    const isAction = host === latest && latest.isInAction;
+    const isEnding = isClosing() || host?.hasBegunStop === true;
+    const isNew = isOpening || isChild(name);
+    const mayClaim = isEnding ? isNew : host !== undefined || isBegunByExternalStore();
+    if (mayClaim && !isAction) this.#setUpSockets.add(socket);
     // An idle client may reconnect. The guard of databases judges a connection by its first message.
     if (isOpening && (host === undefined || connectionGuard().hasScratchDatabase)) return true;
-    if (host === latest && latest.isInAction) return false;
-    if (host !== undefined || isClosing() || isBegunByExternalStore())
-      this.#setUpSockets.add(socket);
+    if (isAction) return false;
     if (hasBegunAction(run)) return this.#setUpServers.has(name) && this.#setUpSockets.has(socket);
     // `schema` runs once, and has no invented data.
     if (latest.isOpeningStore) return true;
     // The copy of a mutant is removed after its run.
     const file = this.#bindingFile;
     if (!latest.hasExternalStore && !(existsSync(file) && mayWrapExternalStore(file))) return false;
-    run.unconfirmed ??= sendError(send, 'it was sent once');
+    run.unconfirmed ??= sendError(run, [send], 'it was sent once');
     this.#setUpServers.add(name);
     return true;
   }

@@ -262,6 +262,7 @@ export class Instance<S> {
   async stop(): Promise<void> {
     const { binding } = this.factory;
     this.noteTimers();
+    if (this.runtime !== undefined) this.runtime.hasBegunStop = true;
     let timer: NodeJS.Timeout | undefined;
     const stop = (): unknown => {
       const stopped = binding.stop?.(this.subject);

@@ -119,6 +119,19 @@ describe('a send to a server that is not declared', () => {
       },
       5,
     ],
+    ...Object.entries({
+      stop: "new Promise((done) => jobs.once('data', done).write('sold'))",
+      close: "jobs.write('sold')",
+    }).map(([call, flush]): [string, Parts, number] => [
+      `${call}, on the application's connection to an external store's server`,
+      {
+        top: 'const jobs = connect(ports.store); let sales = 0;',
+        start: wrapStore,
+        sell: 'await shop.store.put(); sales += 1;',
+        fields: `${call}: () => sales > 0 && ${flush},`,
+      },
+      6,
+    ]),
     ['start', { start: 'await ask(ports.broker, "sold")', sell: sale }, 4],
     [
       'an action beside an external store, on a connection of start',
@@ -158,23 +171,59 @@ describe('a child that is not declared', () => {
       },
       'process:node at shop.mjs:5',
     ],
+    [
+      "a process of an external store's timer",
+      {
+        top: `const store = { put: async () => void setTimeout(() => ${reportByChild}) };`,
+        start: 'shop.store = runtime.interleave(store, { external: true })',
+        sell: 'await shop.store.put();',
+      },
+      'process:node at shop.mjs:5',
+    ],
+    [
+      'a process of close, whose program the import has run with other arguments',
+      {
+        top: 'execFileSync(process.execPath, ["--version"]);',
+        sell: sale,
+        fields: `close: () => void ${reportByChild},`,
+      },
+      'process:node at shop.mjs:6',
+    ],
   ])('is stopped, and named with its line: %s', async (_, parts, text) => {
     const { exitCode, all } = await replay(parts);
     expect(all).toContain(`the code starts ${text},`);
     expect(exitCode).toBe(2);
     expect(received).toEqual([]);
   });
+
+  it('gets the complete list for `servers`, without passwords or words of the shell', async () => {
+    const { all } = await replay({
+      fields:
+        'deterministic: { servers: ["process:git", "redis://:secret@localhost:" + ports.store] },',
+      sell: `globalThis.child ??= execFile('sh', ['-c', 'cd . && git --version | head -1 | ./export']);`,
+    });
+    expect(all).toContain(
+      `servers: ['process:git', 'localhost:${ports.store}', 'process:head', 'process:export']`,
+    );
+  });
 });
 
 describe('a deterministic binding may start', () => {
   it.each<[string, Parts]>([
     [
-      'children in its import and in each start, and the same programs in close',
+      'children in its import and in each start, and the same command lines in close',
       {
         top: 'new Worker("", { eval: true }); execFileSync("git", ["--version"]);',
         start: 'execFileSync("sh", ["-c", "true"])',
         sell: sale,
         fields: 'close: () => void execFileSync("git", ["--version"]),',
+      },
+    ],
+    [
+      'a shell that removes a folder in close',
+      {
+        sell: sale,
+        fields: 'close: () => void execFileSync("sh", ["-c", "cd . && rm -rf absent"]),',
       },
     ],
     [
@@ -227,6 +276,19 @@ describe('a deterministic binding may send', () => {
       expect(received.join()).toContain('reset');
     },
   );
+
+  it("in stop and close, on the store's connection and on new ones", async () => {
+    const { exitCode, all } = await replay({
+      top: `const client = connect(ports.store); const send = async (text) => { client.write(text); await once(client.ref(), 'data'); };
+        const get = (path) => { const session = http2.connect('http://127.0.0.1:' + ports.rpc); return once(session.request({ ':path': path }), 'response').then(() => session.destroy()); };`,
+      start: `shop.store = runtime.interleave({ put: () => send('put'), log: () => get('/log') }, { external: true }); await shop.store.log()`,
+      sell: `${sale} await shop.store.put();`,
+      fields: `deterministic: { autoAdvance: false }, async stop() { await ask(ports.store, 'reset'); await get('/reset'); if (client.bytesWritten > 0) await send('flush'); },
+        async close() { await ask(ports.store, 'drop'); await send('quit'); client.destroy(); },`,
+    });
+    expect(exitCode, all).toBe(0);
+    expect(received).toEqual(expect.arrayContaining(['reset', '/reset', 'flush', 'drop', 'quit']));
+  });
 
   it('the handshake of an idle client, which the import does not await', async () => {
     const top = `const idle = connect(ports.broker); let rounds = 0;

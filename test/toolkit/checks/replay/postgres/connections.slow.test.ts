@@ -196,6 +196,14 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
       });
     });
 
+    it('of an action is stopped if it runs Node, which could send anywhere', async () => {
+      const action = "globalThis.child ??= spawnSync(process.execPath, ['--version'])";
+      expect(await runApplication(server(), cwd, { client, action })).toEqual({
+        exitCode: 2,
+        all: expect.stringContaining('the code starts process:node at binding.ts:10'),
+      });
+    });
+
     it('ends a run whose binding only names `scratchDatabase`', { tags: 'full' }, async () => {
       const files = {
         'server.mjs': `import postgres from 'postgres';
@@ -242,7 +250,8 @@ describe.skipIf(!hasPostgres)(`beside a real database ${needsPostgres}`, () => {
         import { defineRunningBinding } from 'bisim';
         import { scratchDatabase } from 'bisim/postgres';
         export const unused = () => scratchDatabase({ schema: '' });
-        await send('TABLE notes');
+        // So \`close\` ends connections that no call has used.
+        await Promise.all([1, 2, 3, 4].map(() => send('TABLE notes')));
         export const binding = defineRunningBinding({
           name: 'own', overlap: { faults: 0 }, close: end,
           start: (_constants, _initial, runtime) => ({ store: runtime.interleave({ send }, { external: true }), count: 0 }),

@@ -38,6 +38,7 @@ const applications = {
   timerByChild: {
     statement: flush("execFileSync('psql', ['-Xc', 'DROP TABLE notes', process.env.DATABASE_URL])"),
   },
+  // Its binding declares the child, which leaves it to the guard of databases.
   child: { inCall: "spawnSync(process.execPath, ['wipe.js'])" },
   pool: { inCall: "await own.query('ALTER ROLE postgres NOINHERIT').catch(() => {})" },
   atImport: { statement: "await own.query('DROP TABLE notes')" },
@@ -79,6 +80,7 @@ const binding = (
   const database = scratchDatabase({ url: process.env.DATABASE_URL, schema: ${schema} });
   export const races = defineRunningBinding({
     name: '${name}', stepMs: 120_000, overlap: { caller: [], faults: 0 },
+    deterministic: { servers: ${name === 'child' ? "['process:node']" : '[]'} },
     start: (_constants, _initial, runtime) => database.pool(runtime),
     actions: { Sell: sell },
   });`;
