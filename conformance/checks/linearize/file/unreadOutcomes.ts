@@ -4,7 +4,7 @@
  */
 import { showValue } from '../../../base/text/showValue.ts';
 import type { MarkedRows } from '../columns.ts';
-import { isHttpError, isTroubleText } from '../models/refusals.ts';
+import { isHttpError } from '../models/refusals.ts';
 import { isAboutMissingKey, mayHoldOutcome } from './foreign/statuses.ts';
 
 type Mark = MarkedRows['mark'];
@@ -60,10 +60,9 @@ export class UnreadOutcomes {
     const field = this.#fields.get(name);
     if (field === undefined) return [];
     const values = [...field.rowsByValue.keys()];
-    const markOf = markerOf(values);
     return (['set', 'unset', 'trouble'] as const).flatMap((mark) => {
       const marked = values.filter(
-        (each) => markOf(each) === mark && !isAboutMissingKey(name, each),
+        (each) => markOf(each, values) === mark && !isAboutMissingKey(name, each),
       );
       if (marked.length === 0) return [];
       const rows = marked.flatMap((each) => field.rowsByValue.get(each)!);
@@ -73,23 +72,26 @@ export class UnreadOutcomes {
   }
 }
 
+const errorWord =
+  /\b(?:err|errors?|exception|fail|failed|failure|timeout|timed out|conflict|reject|rejected|refused|abort|aborted|denied|unavailable|not)\b/i;
+
 /** Also true for `ConditionalCheckFailedException` and `ECONNRESET`. */
 const isErrorText = (content: unknown): boolean =>
   typeof content === 'string' &&
-  (/^E[A-Z]{5,}$/.test(content) || isTroubleText(content.replaceAll(/(?=[A-Z][a-z])/g, ' ')));
+  (/^E[A-Z]{5,}$/.test(content) || errorWord.test(content.replaceAll(/_|(?=[A-Z][a-z])/g, ' ')));
 
-const isHttpSuccess = (code: number): boolean => code >= 200 && code < 300;
-
-/** Decides from all values of a field whether it is a flag, a code or a text. */
-function markerOf(values: readonly unknown[]): (value: unknown) => Mark | undefined {
-  if (values.every((each) => setWord.test(String(each)) || unsetWord.test(String(each))))
-    return (value) => (setWord.test(String(value)) ? 'set' : 'unset');
-  if (values.length > valuesMax || !values.every(Number.isInteger))
-    return (value) => (isErrorText(value) ? 'trouble' : undefined);
-  const codes = values as readonly number[];
-  if (codes.some(isHttpSuccess) && codes.every((each) => isHttpSuccess(each) || isHttpError(each)))
-    return (value) => (isHttpError(value as number) ? 'trouble' : undefined);
-  if (codes.includes(0) || codes.every((each) => each === 1))
-    return (value) => (value === 0 ? 'unset' : 'set');
-  return () => undefined;
+/** The other values of a field decide whether a number is a flag, an HTTP code or a measurement. */
+function markOf(value: unknown, values: readonly unknown[]): Mark | undefined {
+  if (isErrorText(value)) return 'trouble';
+  if (values.length > valuesMax) return undefined;
+  if (setWord.test(String(value))) return 'set';
+  if (unsetWord.test(String(value))) return 'unset';
+  if (typeof value !== 'number') return undefined;
+  const numbers = values.filter((each) => typeof each === 'number');
+  if (numbers.includes(0) || numbers.every((each) => each === 1))
+    return value === 0 ? 'unset' : 'set';
+  const areHttpCodes =
+    numbers.some((each) => each >= 200 && each <= 204) &&
+    numbers.every((each) => each >= 200 && each < 600);
+  return areHttpCodes && isHttpError(value) ? 'trouble' : undefined;
 }

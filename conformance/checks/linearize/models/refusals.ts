@@ -31,7 +31,7 @@ export function mayBeRefusal(reply: unknown): boolean {
   return isObject(reply) && (Object.values(reply).includes(false) || hasSuspectField(reply));
 }
 
-export const isTroubleText = (part: unknown): boolean =>
+const isTroubleText = (part: unknown): boolean =>
   typeof part === 'string' && troubleWord.test(part);
 
 export const isReceiptWord = (word: string): boolean => receiptWord.test(word);

@@ -64,6 +64,13 @@ describe.each([
   });
 });
 
+it.each([
+  ['http', ['put a 200', 'put b 503', 'put c ECONNRESET', 'get b 304']],
+  ['landed', ['put a true', 'put b false', 'get b -']],
+])('does not pass a read of a marked write beside other values of %s', async (column, calls) => {
+  expect(await verdictOf(column, calls)).toBe('unknown');
+});
+
 it('does not pass a read of the only write, which was not applied', async () => {
   expect(await verdictOf('applied', ['put a false', 'get a true'])).toBe('unknown');
 });
@@ -76,6 +83,7 @@ it.each([
   ['timeout_ms', ['put a 500', 'get a 500']],
   ['latency_ms', ['put a 450', 'get a 20', 'put b 230', 'get b 12']],
   ['is_deleted', ['put a false', 'get a false']],
+  ['table', ['put a timeline', 'get a users']],
   ['attempt', ['put a 1', 'put b 2', 'get b 1']],
   ['landed', ['put a true', 'put b false', 'put c true', 'get c true', 'get c false']],
 ])('passes with the harmless column %s', async (column, calls) => {
