@@ -89,6 +89,12 @@ export function placesOf({ stack = '' }: CallSite): Place[] {
   }));
 }
 
+/** The name of the function in a site's innermost frame, which is empty if that is anonymous. */
+export function functionOf({ stack = '' }: CallSite): string {
+  const [innermost = ''] = String(stack).match(frame) ?? [];
+  return /([\w$]+)]? \(/.exec(innermost)?.[1] ?? '';
+}
+
 /** The user's frames in the nearest stack that has any, innermost first. */
 export function userPlacesOf(site: CallSite): Place[] {
   const { origin } = site;

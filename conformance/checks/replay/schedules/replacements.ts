@@ -11,7 +11,12 @@
  * a doubt (`doubts.ts`).
  */
 import { types } from 'node:util';
-import { captureSite, placesOf, type CallSite } from '../../../base/runtime/callSites.ts';
+import {
+  captureSite,
+  functionOf,
+  placesOf,
+  type CallSite,
+} from '../../../base/runtime/callSites.ts';
 import { thread } from '../../../base/runtime/storeHost.ts';
 import { filesLoadedFor, originalOf } from '../../../base/userCode/loadModule.ts';
 
@@ -59,13 +64,15 @@ export class Replacements {
   /** Intercepts the replacement of the instances in what `start` has returned. */
   watch(subject: unknown, runningAction: () => RunningAction | undefined): void {
     const { actions } = originalOf(this.binding);
-    const onReplacement: OnReplacement = (owner, accessor, spellings) => {
+    const onReplacement: OnReplacement = (owner, accessor, spelling) => {
       const running = runningAction();
-      const [place, caller] = placesOf(captureSite(accessor));
+      const site = captureSite(accessor);
+      const [place, caller] = placesOf(site);
       if (running === undefined || !this.isBindingFile(place?.file)) return;
       const { action, hasReturned } = running;
       this.#actions.add(action);
-      const isOtherFunction = hasReturned && !mayReplaceItself(actions[action], spellings);
+      const isOtherFunction =
+        hasReturned && !mayContinueAt(site, action, actions[action], spelling);
       if (isOtherFunction || this.isBindingFile(caller?.file) || hasAsyncMethod(owner))
         this.#indirectActions.add(action);
     };
@@ -78,22 +85,25 @@ export class Replacements {
   }
 }
 
-/** After an await, the stack may have lost the action that called a function, but its text shows that. */
-function mayReplaceItself(action: unknown, spellings: readonly string[]): boolean {
-  if (!types.isAsyncFunction(action)) return false;
-  const text = String(action).replaceAll(/\s|={2,}/g, '');
-  return spellings.some((each) => text.includes(each));
+/**
+ * After an await, the stack may have lost the action that called a function. A helper may also have the
+ * action's name, but then the action's own text lacks the replacement.
+ */
+function mayContinueAt(site: CallSite, action: string, own: unknown, spelling: string): boolean {
+  if (!types.isAsyncFunction(own)) return false;
+  const hasItsName = [action, (own as Accessor).name].includes(functionOf(site));
+  return hasItsName && [spelling, '['].some((each) => String(own).includes(each));
 }
 
-/** `spellings` are the ways in which code may write this replacement, without spaces. */
-type OnReplacement = (owner: object, accessor: Accessor, spellings: readonly string[]) => void;
+/** `spelling` is the field or the method by which code replaces the instance. */
+type OnReplacement = (owner: object, accessor: Accessor, spelling: string) => void;
 
 function watchFields(owner: object, onReplacement: OnReplacement): void {
   for (const [key, initial] of dataFieldsOf(owner)) {
     if (!hasAsyncMethod(initial)) continue;
     let value = initial;
     const set = (next: unknown): void => {
-      if (next !== value) onReplacement(owner, set, [`.${key}=`, ']=', 'Object.assign(']);
+      if (next !== value) onReplacement(owner, set, key);
       value = next;
     };
     Object.defineProperty(owner, key, { get: () => value, set });
@@ -106,7 +116,7 @@ function watchEntries(map: Map<unknown, unknown>, onReplacement: OnReplacement):
   for (const name of ['set', 'delete'] as const) {
     const original: Accessor = map[name].bind(map);
     const method = (...args: unknown[]): unknown => {
-      if (keys.has(args[0])) onReplacement(map, method, [`.${name}(`]);
+      if (keys.has(args[0])) onReplacement(map, method, name);
       return Reflect.apply(original, map, args);
     };
     Object.defineProperty(map, name, { value: method, configurable: true });

@@ -94,6 +94,10 @@ describe.each<[string, Action]>([
     'a function with the name of its action',
     { compact: async (system: System) => compact(system) }.compact,
   ],
+  [
+    'a function beside other uses of the instance',
+    async (system) => system.client && compact(system),
+  ],
   ['an action that calls the store itself', losesUpdate],
   ['a function that the action calls', (system) => reconnect(system)],
 ])('a replacement in %s', (_, action) => {
