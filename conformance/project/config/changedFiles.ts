@@ -7,6 +7,7 @@
 import { readFileSync } from 'node:fs';
 import { hashParts, stampFiles } from '../../base/cache/contentHash.ts';
 import { portablePath } from '../../base/io/portablePath.ts';
+import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 
 const pollMs = 200;
@@ -20,6 +21,11 @@ function hashOf(path: string): string | undefined {
     return undefined;
   }
 }
+
+export const filesAndSettingsOf = ({ files, buildFiles = [] }: CodeClosure): string[] => [
+  ...files,
+  ...buildFiles,
+];
 
 export class ChangedFiles {
   readonly #paths: readonly string[];

@@ -25,8 +25,8 @@ export function registerSpecFreeTest(suite: Suite): void {
     };
     const run = await search().catch((error: unknown) => Promise.reject(asTestError(error)));
     if (run.verdict === 'violation') assertPassed(run);
-    const findings = { ...run.findings, gaps: [...run.findings.gaps, ...suite.findings.gaps] };
-    assertConcluded(binding.name, findings, policy);
+    const gaps = [...run.findings.gaps, ...suite.findings.gaps, ...suite.changeGaps()];
+    assertConcluded(binding.name, { ...run.findings, gaps }, policy);
     if (run.schedules !== undefined) annotate(scheduleCoverageLine(run.schedules));
   };
   plan.add('overlapping calls and faults match a sequential run', test, testTimeout(timeoutMs));

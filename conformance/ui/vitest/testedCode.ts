@@ -1,5 +1,5 @@
 /** The binding of a test, which is either its value or loaded from its file. */
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import type { Gap } from '../../base/verdict/findings.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
@@ -8,10 +8,12 @@ import { loadAnyBinding } from '../../project/binding/loadBinding.ts';
 import { policyAsListed } from '../../checks/replay/specFree/listedPolicy.ts';
 import { assumedBuildGaps } from '../../project/config/assumedBuild.ts';
 import { closureOf } from '../../project/config/bindingFiles.ts';
+import { hasSpec } from '../../project/binding/specFreeBinding.ts';
+import { ChangedFiles, filesAndSettingsOf } from '../../project/config/changedFiles.ts';
 import { readGapPolicy } from '../../project/config/readGapPolicy.ts';
 import { repeatedBindingKeyGaps } from '../../project/config/repeatedKeys.ts';
 import { shadowedSourcesOf } from '../../project/config/shadowedSources.ts';
-import { requireFile } from '../../project/config/specFiles.ts';
+import { projectRoot, requireFile } from '../../project/config/specFiles.ts';
 
 export interface CodeLocation {
   /** The test file, against which the paths of its options are resolved. */
@@ -24,6 +26,8 @@ export interface TestedCode extends CodeLocation {
   readonly binding: CodeBinding;
   /** What Bisim had to assume in order to load it. */
   readonly loadingGaps: readonly Gap[];
+  /** For the sources that have changed since it was loaded. Those of a value are unknown. */
+  readonly changeGaps: () => Gap[];
 }
 
 export const codeOfValue = (binding: unknown, from: string): TestedCode => ({
@@ -31,6 +35,7 @@ export const codeOfValue = (binding: unknown, from: string): TestedCode => ({
   from,
   path: from,
   loadingGaps: [],
+  changeGaps: () => [],
 });
 
 export async function loadTestedCode({ from, path }: CodeLocation): Promise<TestedCode> {
@@ -42,7 +47,11 @@ export async function loadTestedCode({ from, path }: CodeLocation): Promise<Test
     ...assumedBuildGaps(closure),
     ...(await shadowedSourcesOf(closure)),
   ];
-  return { binding, from, path, loadingGaps };
+  const root = projectRoot(dirname(path));
+  const spec = hasSpec(binding) ? [resolve(root, binding.spec)] : [];
+  // It lasts as long as the process of the suite.
+  const changedFiles = new ChangedFiles([...filesAndSettingsOf(closure), ...spec]);
+  return { binding, from, path, loadingGaps, changeGaps: () => changedFiles.gaps(root) };
 }
 
 export const policyOf = async ({ from, path }: CodeLocation): Promise<GapPolicy> =>

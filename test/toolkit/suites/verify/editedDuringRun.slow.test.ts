@@ -69,6 +69,12 @@ describe.skipIf(!hasJava)('a file that is written during a run', () => {
     ['verify --baseline', 'specs/Register.tla', `${breakFile} pause(); save(text);`],
   ])('keeps %s from passing: %s, %s', full, expectInconclusive);
 
+  it('is harmless if verify itself records a count', async () => {
+    const model = { ...toyModel, tours: false, expect: { ...toyModel.expect, distinct: 1 } };
+    const project = createProject({ 'specs/models.json': { models: [model] } }, sharedCache);
+    expect(await run(project, 'verify --record')).toMatchObject({ verdict: 'ok' });
+  });
+
   it.each([replay, 'verify --record'])('is harmless to %s if unchanged', full, async (command) => {
     const files = bindingThatWrites('src/register.ts', "save(''); pause(); save(text);");
     expect(await run(createProject(files, sharedCache), command)).toMatchObject({ verdict: 'ok' });
