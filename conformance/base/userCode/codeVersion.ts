@@ -8,8 +8,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashFiles, hashParts, stampFiles } from '../cache/contentHash.ts';
 import { hashToolkitSources } from '../installation/toolkitHash.ts';
-import { isKeptByNode, isProjectFile, type CodeClosure } from './codeClosure.ts';
+import { codeClosure, isKeptByNode, isProjectFile, type CodeClosure } from './codeClosure.ts';
 import { foldersAbove, listPackages } from './installedPackages.ts';
+import { preloadedFiles } from './resolveImport.ts';
 import { buildInputs } from './sourceMap.ts';
 
 export interface CodeVersion {
@@ -41,7 +42,15 @@ export function versionedFiles({ files, buildFiles = [] }: CodeClosure): string[
   const inputs = files.filter(isKeptByNode).filter(isProjectFile).flatMap(buildInputs);
   // Their `imports` and `exports` decide which of the files a name means.
   const manifests = foldersAbove(files).map((folder) => join(folder, 'package.json'));
-  return [...files, ...inputs, ...buildFiles, ...manifests.filter((path) => existsSync(path))];
+  const preloads = preloadedFiles(process.cwd()).filter(isProjectFile);
+  const preloaded = preloads.flatMap((path) => codeClosure(path).files);
+  return [
+    ...files,
+    ...preloaded,
+    ...inputs,
+    ...buildFiles,
+    ...manifests.filter((path) => existsSync(path)),
+  ];
 }
 
 /** Whether the version covers all the code, and no file has been written or removed since it was taken. */

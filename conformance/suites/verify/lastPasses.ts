@@ -18,7 +18,6 @@ import { relocate } from '../../base/codeCoverage/codeCoverage.ts';
 import { groupedBy } from '../../base/collections/groupBy.ts';
 import { codeClosure, isProjectFile } from '../../base/userCode/codeClosure.ts';
 import { codeVersion, isCurrent, versionedFiles } from '../../base/userCode/codeVersion.ts';
-import { preloadedFiles } from '../../base/userCode/resolveImport.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import { isModelUnchanged, isRepeatable } from '../../checks/modelCheck/modelGraph.ts';
 import type { Config } from '../../config.ts';
@@ -79,10 +78,7 @@ export class LastPasses {
     this.#checks = [...bindings, ...races];
     // A part of a project accepts gaps that the whole does not.
     const extent = [request.tier === 'long', request.only, request.shard, request.passSeries];
-    // This code runs before every check.
-    const setUp = [configPath, ...preloadedFiles(process.cwd()).filter(isProjectFile)].map(
-      (path) => codeVersion(project.root, codeClosure(path)).hash,
-    );
+    const setUp = [codeVersion(project.root, codeClosure(configPath)).hash];
     // A package may load another that it does not declare.
     const lockfiles = packageFilesOf(project.root).filter((path) => existsSync(path));
     setUp.push(hashFiles(project.root, lockfiles));
