@@ -3,8 +3,8 @@
  * them all: it may compute the name of a module, or read its settings from a file.
  */
 import fs from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
-import { join, resolve } from 'node:path';
+import Module, { syncBuiltinESMExports } from 'node:module';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
@@ -14,15 +14,40 @@ import { isObject } from '../collections/isObject.ts';
 /** A path, with its stamp just before it was first read. */
 export type ObservedRead = readonly [path: string, stamp: string];
 
-interface Announcement {
+export interface FileUse {
+  readonly reads: readonly ObservedRead[];
+  /** What the run itself has written or removed, and the folders of those paths. */
+  readonly written: readonly string[];
+}
+
+interface Inspection {
   readonly read: ObservedRead;
   readonly changeMs: number;
 }
 
+type Announcement = Inspection | { readonly written: string };
+type Access = 'read' | 'probe' | 'write';
+
 const channelName = 'bisim-reads';
-/** Node's own loaders of modules use these functions too. */
-const readers = ['readFile', 'open', 'readdir', 'opendir', 'copyFile', 'cp'];
-const probes = ['exists', 'access', 'stat', 'lstat'];
+/** What each does to its first arguments. Node's own loaders of modules use these functions too. */
+const accessesByFunction: Readonly<Record<string, readonly Access[]>> = {
+  readFile: ['read'],
+  open: ['read'],
+  readdir: ['read'],
+  opendir: ['read'],
+  exists: ['probe'],
+  access: ['probe'],
+  stat: ['probe'],
+  lstat: ['probe'],
+  copyFile: ['read', 'write'],
+  cp: ['read', 'write'],
+  rename: ['write', 'write'],
+  writeFile: ['write'],
+  appendFile: ['write'],
+  mkdir: ['write'],
+  rm: ['write'],
+  unlink: ['write'],
+};
 /** Leaves out an editor's temporary files. */
 const lastingName = /^[^.#].*(?<!~)$/;
 
@@ -35,7 +60,7 @@ const { existsSync, readdirSync, statSync } = fs;
 export const readFolderUnobserved = (path: string): fs.Dirent[] =>
   readdirSync(path, { withFileTypes: true });
 
-function inspect(path: string, isProbe: boolean): Announcement {
+function inspect(path: string, isProbe: boolean): Inspection {
   try {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats === undefined) return { read: [path, missingStamp], changeMs: 0 };
@@ -55,27 +80,41 @@ function stampOf(path: string, stats: fs.Stats): string {
 export const stampOfRead = (path: string, known: string | undefined): string =>
   inspect(path, known === presentStamp).read[1];
 
-type Note = (target: unknown, isProbe: boolean) => void;
+type Note = (target: unknown, access: Access) => void;
 
 let note: Note | undefined;
 
 /** Treats a file as one that this thread has read. */
 export function noteRead(path: string): void {
   observeReads();
-  note?.(path, false);
+  note?.(path, 'read');
 }
 
 /** Call it before this thread loads the user's code. It does nothing outside a watched run. */
 export function observeReads(): void {
   if (note !== undefined || getEnvironmentData(channelName) !== true) return;
   note = createAnnouncer();
-  for (const name of [...readers, ...probes]) {
-    beforeEachRead(fs, name, note);
-    beforeEachRead(fs, `${name}Sync`, note);
-    if (name in fs.promises) beforeEachRead(fs.promises, name, note);
+  for (const [name, accesses] of Object.entries(accessesByFunction)) {
+    observe(fs, name, accesses);
+    observe(fs, `${name}Sync`, accesses);
+    observe(fs.promises, name, accesses);
   }
-  if ('loadEnvFile' in process) beforeEachRead(process, 'loadEnvFile', note);
+  observe(process, 'loadEnvFile', ['read']);
+  observeRequires();
   syncBuiltinESMExports();
+}
+
+/** Node looks for a required file without `fs`, and reads nothing if that is missing. */
+function observeRequires(): void {
+  const original = Reflect.get(Module, '_resolveFilename') as (...args: unknown[]) => string;
+  const wrapped = (name: string, parent?: Module, ...rest: unknown[]): string => {
+    if (name.startsWith('.') || isAbsolute(name)) {
+      const path = resolve(parent?.path ?? '.', name);
+      for (const ending of ['', '.js', '.json']) note!(path + ending, 'read');
+    }
+    return original.call(Module, name, parent, ...rest);
+  };
+  Reflect.set(Module, '_resolveFilename', wrapped);
 }
 
 function createAnnouncer(): Note {
@@ -83,31 +122,36 @@ function createAnnouncer(): Note {
   channel.unref();
   const ownFolders = [resolve(cacheFolder(process.env)), '/proc/', '/sys/'];
   const seen = new Set<string>();
-  return (target, isProbe) => {
+  return (target, access) => {
     const path = pathOf(target);
     if (path === undefined) return;
-    const key = `${isProbe} ${path}`;
+    const key = `${access} ${path}`;
     if (seen.has(key) || ownFolders.some((folder) => path.startsWith(folder))) return;
     seen.add(key);
-    channel.postMessage(inspect(path, isProbe));
+    channel.postMessage(access === 'write' ? { written: path } : inspect(path, access === 'probe'));
   };
 }
 
-function beforeEachRead(holder: object, name: string, onRead: Note): void {
-  const original = Reflect.get(holder, name) as (...args: unknown[]) => unknown;
-  const baseName = name.replace(/Sync$/, '');
+function observe(holder: object, name: string, accesses: readonly Access[]): void {
+  const original = Reflect.get(holder, name) as ((...args: unknown[]) => unknown) | undefined;
+  if (original === undefined) return;
+  const opensFile = /^open(?:Sync)?$/.test(name);
   const wrapped = (...args: unknown[]): unknown => {
-    const [target = '.env', flags] = args;
-    if (baseName !== 'open' || opensForReading(flags)) onRead(target, probes.includes(baseName));
-    if (args.some(isRecursive)) for (const path of pathsUnder(target)) onRead(path, false);
+    // Only `loadEnvFile` has a default.
+    const [first = '.env', second] = args;
+    if (opensFile) for (const access of accessesOfFlags(second)) note!(first, access);
+    else for (const [i, access] of accesses.entries()) note!([first, second][i], access);
+    if (accesses[0] === 'read' && args.some(isRecursive))
+      for (const path of pathsUnder(first)) note!(path, 'read');
     return original(...args);
   };
   Reflect.set(holder, name, Object.setPrototypeOf(wrapped, original));
 }
 
-function opensForReading(flags: unknown): boolean {
-  if (typeof flags === 'number') return flags === fs.constants.O_RDONLY;
-  return typeof flags !== 'string' || flags.startsWith('r');
+function accessesOfFlags(flags: unknown): Access[] {
+  if (typeof flags === 'number') return flags === fs.constants.O_RDONLY ? ['read'] : ['write'];
+  if (typeof flags !== 'string' || flags === 'r') return ['read'];
+  return flags.startsWith('r') ? ['read', 'write'] : ['write'];
 }
 
 const isRecursive = (options: unknown): boolean =>
@@ -132,7 +176,7 @@ function pathOf(target: unknown): string | undefined {
  * Makes this thread, and those that start later, announce their reads. The returned function ends the
  * collection. It leaves out temporary files: those that were made after `startMs`, and are gone.
  */
-export function collectReads(): (startMs: number) => ObservedRead[] {
+export function collectReads(): (startMs: number) => FileUse {
   setEnvironmentData(channelName, true);
   const channel = new BroadcastChannel(channelName);
   const announced: Announcement[] = [];
@@ -142,12 +186,13 @@ export function collectReads(): (startMs: number) => ObservedRead[] {
     for (let queued = receiveMessageOnPort(port); queued; queued = receiveMessageOnPort(port))
       announced.push(queued.message as Announcement);
     channel.close();
-    const lasting = announced.filter(
-      ({ read: [path], changeMs }) => changeMs < startMs || existsSync(path),
-    );
+    const written = announced.flatMap((each) => ('written' in each ? each.written : []));
+    const lasting = announced
+      .filter((each) => 'read' in each)
+      .filter(({ read: [path], changeMs }) => changeMs < startMs || existsSync(path));
     const stamps = new Map<string, string>();
     for (const [path, stamp] of lasting.map(({ read }) => read))
       if ((stamps.get(path) ?? presentStamp) === presentStamp) stamps.set(path, stamp);
-    return [...stamps];
+    return { reads: [...stamps], written: [...written, ...written.map((path) => dirname(path))] };
   };
 }

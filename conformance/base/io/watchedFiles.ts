@@ -13,8 +13,12 @@ interface Version {
   readonly content: string;
 }
 
+/** An adapter's run may write compiled files beside these. */
+export const sourceName: RegExp =
+  /\.(?:[cm]?[jt]sx?|py|go|rs|java|kt|scala|clj|[cf]s|rb|php|pl|lua|exs?|erl|hs|ml|c|cc|cpp|h|hpp|zig|swift|dart|jl|sh|sql)$/;
 /** The files whose appearance in a folder can change a result, unlike an editor's temporary ones. */
-const inputName = /^[^.#].*\.(?:[cm]?[jt]sx?|json|tla|cfg)$/;
+const isInputName = (name: string): boolean =>
+  !/^[.#]/.test(name) && (sourceName.test(name) || /\.(?:json|tla|cfg)$/.test(name));
 /** A run may write JSON of its own each time, and would then always outdate itself. */
 const dataName = /^(?!tsconfig|package\.|models\.).*\.json$/;
 /** A larger file counts as edited whenever it is saved. */
@@ -35,7 +39,7 @@ const stampOf = (stats: Stats | undefined): string =>
 
 export function inputNamesIn(folder: string): string[] {
   try {
-    return readdirSync(folder).filter((name) => inputName.test(name));
+    return readdirSync(folder).filter(isInputName);
   } catch {
     return [];
   }
@@ -61,6 +65,7 @@ export class WatchedFiles {
   readonly #versions = new Map<string, Version>();
   readonly #changed = new Set<string>();
   #wasEdited = false;
+  #isReading = false;
   /** The time of day from which a run may have read the files, or infinity between runs. */
   #readFromMs = Infinity;
   /** The files that were written during this run, and the one before, but have their old content. */
@@ -110,6 +115,8 @@ export class WatchedFiles {
     for (const [path, known] of this.#versions) {
       const stats = statsOf(path);
       if (stampOf(stats) === known.stamp) continue;
+      // A run may put a temporary file in a folder, so only the names at its end count.
+      if (stats?.isDirectory() && this.#isReading) continue;
       const version = versionOf(path, stats);
       this.#versions.set(path, version);
       const isSame = version.content === known.content;
@@ -133,10 +140,12 @@ export class WatchedFiles {
   /** Forgets the changes so far, because a run begins. */
   beginReading(): void {
     this.#changed.clear();
+    this.#isReading = true;
     this.#readFromMs = Date.now();
   }
 
   endReading(): void {
+    this.#isReading = false;
     this.scan();
     this.#readFromMs = Infinity;
     this.#rewrittenBefore = this.#rewritten;

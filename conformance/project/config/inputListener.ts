@@ -1,13 +1,14 @@
 /** Tells a watcher which files a run reads, as early as each is known, so that even a run that fails has them. */
 import { join, resolve } from 'node:path';
 import { baselinePathOf } from '../../base/io/configNames.ts';
+import { isFile } from '../../base/io/isFile.ts';
 import { noteRead, readFolderUnobserved } from '../../base/io/observedReads.ts';
-import { inputNamesIn } from '../../base/io/watchedFiles.ts';
+import { inputNamesIn, sourceName } from '../../base/io/watchedFiles.ts';
 import { codeClosure, isToolkit, type CodeClosure } from '../../base/userCode/codeClosure.ts';
 import type { LoadedConfig } from '../../config.ts';
 import { modelSources } from './modelSources.ts';
 import type { Project } from './project.ts';
-import type { FoundSpec } from './specFiles.ts';
+import { projectRoot, type FoundSpec } from './specFiles.ts';
 
 export interface InputListener {
   /** Files or folders, which need not exist. */
@@ -15,9 +16,7 @@ export interface InputListener {
   code(closure: CodeClosure): void;
 }
 
-/** An adapter's run may write compiled files beside these. */
-const sourceName =
-  /\.(?:[cm]?[jt]sx?|py|go|rs|java|kt|scala|clj|[cf]s|rb|php|pl|lua|exs?|erl|hs|ml|c|cc|cpp|h|hpp|zig|swift|dart|jl|sh|sql)$/;
+const settingsName = /(?:^|\.)env(?:\.|$)|\.(?:json|ya?ml|toml|ini)$/;
 
 /** These hold packages or what a build has written. */
 const foreignFolder = /^(?:\..*|node_modules|target|build|venv|vendor)$/;
@@ -54,6 +53,16 @@ export function noteConfig(listener: InputListener | undefined, path: string): v
   listener?.files([baselinePathOf(path)]);
 }
 
+/** An adapter may consist of any source of the project, and of the files that its command names. */
+export function noteAdapter(
+  listener: InputListener | undefined,
+  command: string,
+  cwd: string,
+): void {
+  const named = command.split(/[\s'"=]+/).map((word) => resolve(cwd, word));
+  listener?.files([...named.filter(isFile), ...filesUnder(projectRoot(cwd), sourceName)]);
+}
+
 /** All that the config names. Call it before the project is read. */
 export function noteDeclaredFiles(
   listener: InputListener | undefined,
@@ -64,16 +73,11 @@ export function noteDeclaredFiles(
   const inRoot = (paths: readonly (string | undefined)[]): string[] =>
     paths.flatMap((path) => (path === undefined ? [] : resolve(root, path)));
   const specFolders = inRoot([...specDirectories.map(({ specs }) => specs), ...libraries]);
-  // Bisim cannot know the sources of an adapter or of a child process, but `code` may name them.
-  const code = inRoot([
-    ...specDirectories.flatMap((each) => each.code ?? (each.exec ? '.' : [])),
-    ...races.flatMap((each) => each.code ?? []),
-  ]);
+  for (const { exec } of [...specDirectories, ...clusters])
+    if (exec !== undefined) noteAdapter(listener, exec, root);
   listener.files([
     ...specFolders.flatMap((folder) => inputNamesIn(folder).map((name) => join(folder, name))),
     ...specFolders,
-    ...code,
-    ...code.flatMap(sourcesUnder),
     ...inRoot(clusters.flatMap((cluster) => [cluster.rules, cluster.config])),
   ]);
   const entries = [
@@ -96,19 +100,24 @@ export function noteProject(listener: InputListener | undefined, project: Projec
 
 const notedRoots = new Set<string>();
 
-/** For code whose files Bisim cannot know, such as an adapter or a child process. Any source may be one. */
+/** For code whose files Bisim cannot know, such as a child process. Any source may be one. */
 export function noteUnknownSources(root: string): void {
   if (notedRoots.has(root)) return;
   notedRoots.add(root);
-  for (const path of sourcesUnder(root)) noteRead(path);
+  for (const path of filesUnder(root, sourceName)) noteRead(path);
 }
 
-function sourcesUnder(path: string): string[] {
+/** For a preloaded module such as dotenv, which has read its files before any read could be observed. */
+export function noteUnknownSettings(cwd: string): void {
+  for (const path of [join(cwd, '.env'), ...filesUnder(cwd, settingsName)]) noteRead(path);
+}
+
+function filesUnder(path: string, name: RegExp): string[] {
   try {
     return readFolderUnobserved(path).flatMap((entry) => {
       const each = join(path, entry.name);
-      if (!entry.isDirectory()) return sourceName.test(entry.name) ? each : [];
-      return foreignFolder.test(entry.name) ? [] : sourcesUnder(each);
+      if (!entry.isDirectory()) return name.test(entry.name) ? each : [];
+      return foreignFolder.test(entry.name) ? [] : filesUnder(each, name);
     });
   } catch {
     return [];

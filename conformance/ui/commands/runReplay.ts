@@ -18,11 +18,11 @@ import {
 import { nearestConfig } from '../../base/io/configNames.ts';
 import { writtenCfg } from '../../project/config/flagModel/store.ts';
 import { noteConfig, noteDeclaredFiles, noteModel } from '../../project/config/inputListener.ts';
-import { noteUnknownSources, type InputListener } from '../../project/config/inputListener.ts';
+import { noteAdapter, type InputListener } from '../../project/config/inputListener.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { loadConfig } from '../../config.ts';
 import { findCode, type NamedCode } from '../../project/config/namedCode.ts';
-import { projectRoot, specFiles } from '../../project/config/specFiles.ts';
+import { specFiles } from '../../project/config/specFiles.ts';
 import { guidedSummary } from '../../report/text/guidedText.ts';
 import type { Outcome, ReportCase } from '../../report/outcomes/outcome.ts';
 import { terminalLines } from '../../report/text/terminalText.ts';
@@ -120,7 +120,7 @@ async function replayNamed(
     const request = { from, modelFlags, cfg, module, timeout: flags.timeout, inputs };
     return replayOpened(await openAnyBinding(path, request), flags, context);
   }
-  if (inputs !== undefined) noteUnknownSources(projectRoot(adapter.cwd));
+  noteAdapter(inputs, adapter.command, adapter.cwd);
   const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
   const files = await specFiles({
     from,

@@ -1,8 +1,9 @@
 /**
  * Watches the files that runs were seen to read, such as data and installed packages. There may be
- * thousands, and a run may write them itself, so they are polled in turns and only between runs.
+ * thousands, so they are polled in turns. A run may write them itself, so a change during a run is
+ * judged at its end.
  */
-import { presentStamp, stampOfRead, type ObservedRead } from '../../../base/io/observedReads.ts';
+import { presentStamp, stampOfRead, type FileUse } from '../../../base/io/observedReads.ts';
 
 const pathsPerPoll = 200;
 
@@ -11,9 +12,17 @@ export class ReadFiles {
   readonly #stamps = new Map<string, string>();
   #unpolled: string[] = [];
 
-  add(reads: readonly ObservedRead[]): void {
-    for (const [path, stamp] of reads)
-      if (stamp !== presentStamp || !this.#stamps.has(path)) this.#stamps.set(path, stamp);
+  /**
+   * Returns the paths that others have changed since the run read them. If it has skipped checks, then
+   * a change before its read counts too.
+   */
+  endRun({ reads, written }: FileUse, mayHaveSkipped: boolean): string[] {
+    for (const [path, stamp] of reads) {
+      const isUnread = (this.#stamps.get(path) ?? presentStamp) === presentStamp;
+      if (isUnread || (stamp !== presentStamp && !mayHaveSkipped)) this.#stamps.set(path, stamp);
+    }
+    const own = new Set(written);
+    return this.scan().filter((path) => !own.has(path));
   }
 
   /** Returns the paths that have changed since they were last read or scanned. */

@@ -4,7 +4,7 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import type { ObservedRead } from '../../../base/io/observedReads.ts';
+import type { FileUse } from '../../../base/io/observedReads.ts';
 import { stopGraceMs } from '../../library/ownProcess.ts';
 import { runVariable, type RunMessage, type RunOrder } from './watcherLink.ts';
 
@@ -14,9 +14,10 @@ export interface RunEnd {
   readonly output: string;
   /** The files that the checks import. */
   readonly imports: readonly string[];
-  readonly reads: readonly ObservedRead[];
+  readonly fileUse: FileUse | undefined;
 }
 
+const hasProcessGroups = process.platform !== 'win32';
 const startEnvironmentPath = '/proc/self/environ';
 
 /** A preloaded module may have changed `process.env`. Only Linux tells what it was before. */
@@ -34,7 +35,8 @@ export class RunProcess {
   /** The process loads the toolkit, and then waits for `run`. */
   constructor() {
     const [, script, ...args] = process.argv;
-    const child = fork(script!, args, { env: { ...startEnvironment(), [runVariable]: '1' } });
+    const env = { ...startEnvironment(), [runVariable]: '1' };
+    const child = fork(script!, args, { env, detached: hasProcessGroups });
     this.#child = child;
     this.#ended = new Promise((resolve) => {
       child.on('close', resolve).on('error', () => resolve(null));
@@ -51,19 +53,19 @@ export class RunProcess {
     signal: AbortSignal,
   ): Promise<RunEnd> {
     let output = '';
-    let reads: readonly ObservedRead[] = [];
+    let fileUse: FileUse | undefined;
     const imports: string[] = [];
     this.#child.on('message', (message: RunMessage) => {
       if ('paths' in message) watch(message.paths);
       else if ('imports' in message) imports.push(...message.imports);
-      else if ('reads' in message) reads = message.reads;
+      else if ('fileUse' in message) fileUse = message.fileUse;
       else if ('output' in message) output += message.output;
     });
     if (signal.aborted) void this.stop();
     else this.#child.send(order, () => undefined);
     signal.addEventListener('abort', () => void this.stop(), { once: true });
     const exitCode = await this.#ended;
-    return { exitCode, output, imports, reads };
+    return { exitCode, output, imports, fileUse };
   }
 
   async stop(): Promise<void> {
@@ -71,5 +73,11 @@ export class RunProcess {
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), stopGraceMs);
     await this.#ended;
     clearTimeout(timer);
+    try {
+      // The code's own child may be the one that never ends.
+      if (hasProcessGroups) process.kill(-this.#child.pid!, 'SIGKILL');
+    } catch {
+      // The run has left no process.
+    }
   }
 }

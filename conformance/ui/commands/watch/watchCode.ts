@@ -7,7 +7,6 @@
  */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { readdirSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
 import { cachedBlocks } from '../../../base/codeCoverage/probes.ts';
 import { collectReads } from '../../../base/io/observedReads.ts';
@@ -18,7 +17,11 @@ import { isTypeScript } from '../../../base/userCode/projectBuild.ts';
 import { preloadedFiles } from '../../../base/userCode/resolveImport.ts';
 import { timerMsMax, withWatchdog } from '../../../base/userCode/watchdog.ts';
 import { warmUpCompiler, warmUpLoader } from '../../../project/binding/warmUpLoader.ts';
-import { noteSettings, type InputListener } from '../../../project/config/inputListener.ts';
+import {
+  noteSettings,
+  noteUnknownSettings,
+  type InputListener,
+} from '../../../project/config/inputListener.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
@@ -37,34 +40,38 @@ export interface CodeCommand extends Pick<WatchedCommand, 'name' | 'subject' | '
 }
 
 export function watchCode(command: CodeCommand, context: WatchContext): Promise<Outcome> {
-  return watcherLink === undefined ? watch(command, context) : runWhenOrdered(command, context);
+  return watcherLink === undefined ? watchRuns(command, context) : runWhenOrdered(command, context);
 }
 
-async function watch(command: CodeCommand, context: WatchContext): Promise<Outcome> {
+async function watchRuns(command: CodeCommand, context: WatchContext): Promise<Outcome> {
   // Node reads these as soon as a process starts, which must then be after the edit.
   const canStartEarly = preloadedModules().length === 0 && environmentFiles().length === 0;
   let next: RunProcess | undefined;
-  let series = randomUUID();
-  const imported = new Set<string>();
+  let series = '';
   // Any check may depend on another file, such as the config, data or the script of a child process.
-  const hasKnownUsers = (path: string): boolean =>
-    /\.(?:tla|cfg)$/.test(path) || (imported.has(path) && !path.endsWith('.json'));
+  const specsAndSources = new Set<string>();
   const run = async (each: WatchedRun): Promise<RunResult> => {
     const current = next?.isAlive ? next : new RunProcess();
-    if (!each.edits.every(hasKnownUsers)) series = randomUUID();
-    const { exitCode, output, imports, reads } = await current.run(
+    const mayHaveSkipped =
+      each.edits.length > 0 && each.edits.every((path) => specsAndSources.has(path));
+    if (!mayHaveSkipped) series = randomUUID();
+    const watch = (paths: readonly string[]): void => {
+      each.watch(paths);
+      for (const path of paths) if (/\.(?:tla|cfg)$/.test(path)) specsAndSources.add(path);
+    };
+    const { exitCode, output, imports, fileUse } = await current.run(
       { series, edits: each.edits },
-      each.watch,
+      watch,
       each.signal,
     );
-    for (const path of imports) imported.add(path);
+    for (const path of imports) if (!path.endsWith('.json')) specsAndSources.add(path);
     next = canStartEarly && !context.signal.aborted ? new RunProcess() : undefined;
     if (exitCode === null || output === '') return resultOf(crashOf(command), command, each);
     const end = (): never => {
       context.progress.write(output);
       return exitProcess(exitCode);
     };
-    return { text: output, end, reads };
+    return { text: output, end, fileUse, mayHaveSkipped };
   };
   try {
     return await watchCommand({ ...command, run }, context);
@@ -105,7 +112,7 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
     void Promise.allSettled(order.edits.filter(isTypeScript).map(prepareCoverage));
     return await command.run({ ...context, inputs, passSeries: order.series });
   } finally {
-    link.send({ reads: takeReads(startMs) });
+    link.send({ fileUse: takeReads(startMs) });
     await releaseParser();
   }
 }
@@ -115,10 +122,8 @@ async function prepareCoverage(path: string): Promise<void> {
   await cachedBlocks(readText(path), extname(path));
 }
 
-/** A preloaded module such as dotenv has read its files before any read could be observed. */
 function notePreloads(inputs: InputListener, cwd: string): void {
-  const usual = preloadedModules().length === 0 ? [] : ['.env', ...readdirSync(cwd)];
-  const names = [...environmentFiles(), ...usual.filter((name) => name.startsWith('.env'))];
-  inputs.files(names.map((name) => resolve(cwd, name)));
+  inputs.files(environmentFiles().map((path) => resolve(cwd, path)));
+  if (preloadedModules().length > 0) noteUnknownSettings(cwd);
   for (const path of preloadedFiles(cwd).filter(isProjectFile)) noteSettings(inputs, path);
 }

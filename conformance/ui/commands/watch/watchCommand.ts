@@ -9,7 +9,7 @@
 import { relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import type { ObservedRead } from '../../../base/io/observedReads.ts';
+import type { FileUse } from '../../../base/io/observedReads.ts';
 import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
@@ -34,7 +34,9 @@ export interface WatchedRun extends WatchContext {
 
 export interface RunResult {
   readonly text: string;
-  readonly reads?: readonly ObservedRead[];
+  readonly fileUse?: FileUse | undefined;
+  /** Whether it may have left out checks that had passed before. */
+  readonly mayHaveSkipped?: boolean;
   /** Makes it the result of the whole command. */
   readonly end: () => Outcome;
 }
@@ -53,6 +55,9 @@ export interface WatchedCommand {
 
 const idleLine = 'watching for changes; press Ctrl-C to stop\n\n';
 const sourceName = /\.(?:[cm]?[jt]sx?|tla|cfg)$/;
+/** A child process may rewrite a file in every run, which must still get a result. */
+const unsettledRunsMax = 5;
+const overdueMarginMs = 2_000;
 const pollMsMin = 40;
 /** Polling takes at most this part of the time, however many files there are. */
 const pollShare = 0.02;
@@ -70,14 +75,24 @@ export async function watchCommand(
   const watched = new WatchedFiles();
   const read = new ReadFiles();
   let edits: string[] = [];
-  let wasUnsettled = false;
+  let unsettledRuns = 0;
+  let lastRunMs = Infinity;
   for (let isFirst = true; ; isFirst = false) {
     watched.beginReading();
     const edited = new AbortController();
     const stop = (): void => edited.abort();
     context.signal.addEventListener('abort', stop);
     if (context.signal.aborted) stop();
-    const changed = pollUntil(() => watched.scan() || watched.changed.size > 0, edited.signal);
+    const startMs = performance.now();
+    const overdueMs = startMs + 2 * lastRunMs + overdueMarginMs;
+    const readEdits: string[] = [];
+    let isRunning = true;
+    const changed = pollUntil(() => {
+      watched.scan();
+      // Data may have caused an endless loop, which only its repair can end.
+      if (!isRunning || performance.now() > overdueMs) readEdits.push(...read.poll());
+      return watched.changed.size + readEdits.length > 0;
+    }, edited.signal);
     void changed.then(stop);
     const print = (text: string): void => {
       if (!edited.signal.aborted) context.print(text);
@@ -85,36 +100,32 @@ export async function watchCommand(
     const watch = (paths: readonly string[]): void => watched.add(paths);
     const result = await command.run({ ...context, signal: edited.signal, print, edits, watch });
     watched.endReading();
-    read.add(withoutWatchedSources(result.reads ?? [], watched));
-    const unsettled = read.scan();
-    // A run that rewrites what it reads would never have a result.
-    edits = wasUnsettled ? [] : unsettled;
-    wasUnsettled = unsettled.length > 0;
-    if (edits.length > 0 || watched.changed.size > 0 || watched.paths.length === 0) stop();
+    isRunning = false;
+    if (!edited.signal.aborted || readEdits.length > 0) lastRunMs = performance.now() - startMs;
+    const unsettled = read.endRun(withoutSources(result, watched), result.mayHaveSkipped === true);
+    unsettledRuns = unsettled.length === 0 ? 0 : unsettledRuns + 1;
+    if (unsettledRuns < unsettledRunsMax) readEdits.push(...unsettled);
+    if (readEdits.length + watched.changed.size > 0 || watched.paths.length === 0) stop();
     // Nothing that the user could edit would correct the command line.
     if (watched.paths.length === 0 && !context.signal.aborted) return result.end();
-    const doubt = wasUnsettled ? unsettledLine(unsettled, context.cwd) : '';
+    const doubt = unsettled.length > 0 ? unsettledLine(unsettled, context.cwd) : '';
     print(`${command.heading ?? ''}${result.text}${doubt}${idleLine}`);
     if (isFirst && !edited.signal.aborted) await command.warmUp?.();
-    await pollUntil(() => edits.push(...read.poll()) > 0, edited.signal);
-    stop();
     await changed;
     context.signal.removeEventListener('abort', stop);
     if (context.signal.aborted) return stoppedWatching(command);
     do await sleep(quietMs);
     while (watched.scan());
-    edits = [...new Set([...watched.changed, ...edits, ...read.scan()])];
+    edits = [...new Set([...watched.changed, ...readEdits, ...read.scan()])];
     context.print(terminalText(`${pathsText(edits, context.cwd)} changed; running again\n`));
   }
 }
 
 /** Those are watched by their content, and also during a run. */
-function withoutWatchedSources(
-  reads: readonly ObservedRead[],
-  { paths }: WatchedFiles,
-): ObservedRead[] {
+function withoutSources({ fileUse }: RunResult, { paths }: WatchedFiles): FileUse {
+  const { reads = [], written = [] } = fileUse ?? {};
   const sources = new Set(paths.filter((path) => sourceName.test(path)));
-  return reads.filter(([path]) => !sources.has(path));
+  return { reads: reads.filter(([path]) => !sources.has(path)), written };
 }
 
 async function pollUntil(hasChanged: () => boolean, signal: AbortSignal): Promise<void> {

@@ -1,6 +1,6 @@
 /** The connection of a `RunProcess` to the watcher that has started it. */
 import { once } from 'node:events';
-import type { ObservedRead } from '../../../base/io/observedReads.ts';
+import type { FileUse } from '../../../base/io/observedReads.ts';
 
 export const runVariable = 'BISIM_WATCHED_RUN';
 
@@ -14,7 +14,7 @@ export interface RunOrder {
 export type RunMessage =
   | { readonly paths: readonly string[] }
   | { readonly imports: readonly string[] }
-  | { readonly reads: readonly ObservedRead[] }
+  | { readonly fileUse: FileUse }
   | { readonly output: string };
 
 class WatcherLink {

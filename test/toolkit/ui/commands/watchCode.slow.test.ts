@@ -261,7 +261,7 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     const project = createProject({ 'runs.txt': '', 'src/helper.ts': prefixed(rewrite) });
     const { verdict, stdout } = await startWatching(project, commands.replay).result();
     expect(verdict).toBe('ok');
-    expect(stdout).toContain('note: runs.txt changed after this run had read it');
+    expect(stdout).not.toContain('running again');
   });
 
   it('cancels a run that an edit has outdated', async () => {
