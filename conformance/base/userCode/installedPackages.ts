@@ -73,7 +73,9 @@ function dependenciesOf(folder: string): string[] {
   try {
     const manifest = JSON.parse(readText(path)) as Record<string, object | undefined>;
     const fields = ['dependencies', 'optionalDependencies', 'peerDependencies'];
-    return fields.flatMap((field) => Object.keys(manifest[field] ?? {}));
+    // Prisma's client requires what was generated for it, which no manifest names.
+    const generated = folder.includes('@prisma') ? ['.prisma'] : [];
+    return [...fields.flatMap((field) => Object.keys(manifest[field] ?? {})), ...generated];
   } catch {
     // Node also loads a folder that has no manifest.
     return [];

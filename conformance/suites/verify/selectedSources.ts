@@ -1,13 +1,16 @@
-/** Lists the sources on which the result of a `verify` run depends. Those of an adapter are unknown. */
+/** Lists the sources on which the result of a `verify` run depends. Of an adapter, only `code` names any. */
 import { resolve } from 'node:path';
+import { sourceName } from '../../base/io/watchedFiles.ts';
 import { codeClosure } from '../../base/userCode/codeClosure.ts';
 import { filesAndSettingsOf } from '../../project/config/changedFiles.ts';
+import { filesUnder } from '../../project/config/inputListener.ts';
 import type { Project } from '../../project/config/project.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { select, whyNotSelected, type SelectionOptions } from './selection.ts';
 
 export function selectedSources(
   project: Project,
+  configPath: string,
   request: SelectionOptions & { readonly record: boolean },
 ): string[] {
   const { root, libraries, proofs, combinations, harnesses, races, clusters } = project;
@@ -16,7 +19,9 @@ export function selectedSources(
   const isSelected = ({ name }: { name: string }): boolean =>
     selected.some((check) => check.name === name);
   const specs = [...proofs, ...combinations].filter(isSelected);
+  const adapterCode = project.directories.flatMap(({ exec, code }) => (exec ? code : []));
   const entries = [
+    configPath,
     ...[...harnesses, ...races].filter(isSelected).map(({ path }) => path),
     ...clusters.filter(isSelected).flatMap(({ file }) => (file ? resolve(root, file) : [])),
   ];
@@ -25,6 +30,7 @@ export function selectedSources(
     ...(request.record ? [] : (project.settingsFiles ?? [])),
     ...models.flatMap(({ cfg, closure }) => [cfg, ...closure.files]),
     ...models.flatMap(({ binding }) => (binding ? filesAndSettingsOf(binding.closure) : [])),
+    ...adapterCode.flatMap((folder) => filesUnder(resolve(root, folder), sourceName)),
     ...specs.flatMap(({ cfg, module }) => [
       cfg,
       ...filesOf(() => specClosure(module, libraries).files),

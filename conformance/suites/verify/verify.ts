@@ -115,7 +115,7 @@ export async function verifyProject(
   const recordedGuards = new Map(
     project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
   );
-  const changedFiles = new ChangedFiles(selectedSources(project, options));
+  const changedFiles = new ChangedFiles(selectedSources(project, config, options));
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   const releaseParser = keepParser();
   try {
