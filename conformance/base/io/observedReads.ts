@@ -10,13 +10,14 @@ import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:w
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { cacheFolder } from '../cache/cache.ts';
 import { isObject } from '../collections/isObject.ts';
+import { isFile } from './isFile.ts';
 
 /** A path, with its stamp just before it was first read. */
 export type ObservedRead = readonly [path: string, stamp: string];
 
 export interface FileUse {
   readonly reads: readonly ObservedRead[];
-  /** What the run itself has written or removed, and the folders of those paths. */
+  /** The files that the run itself has written or removed, and the folders that it has added to. */
   readonly written: readonly string[];
 }
 
@@ -25,7 +26,7 @@ interface Inspection {
   readonly changeMs: number;
 }
 
-type Announcement = Inspection | { readonly written: string };
+type Announcement = Inspection | { readonly written: readonly string[] };
 type Access = 'read' | 'probe' | 'write';
 
 const channelName = 'bisim-reads';
@@ -52,19 +53,28 @@ const accessesByFunction: Readonly<Record<string, readonly Access[]>> = {
 const lastingName = /^[^.#].*(?<!~)$/;
 
 const missingStamp = '/missing';
-/** For a path of which the code has only asked whether it exists. */
+/** For a folder of which the code has only asked whether it exists. */
 export const presentStamp = '/present';
 
 const { existsSync, readdirSync, statSync } = fs;
 
-export const readFolderUnobserved = (path: string): fs.Dirent[] =>
-  readdirSync(path, { withFileTypes: true });
+/** Empty for a folder that cannot be read. */
+export function readFolderUnobserved(path: string): fs.Dirent[] {
+  try {
+    return readdirSync(path, { withFileTypes: true });
+  } catch {
+    return [];
+  }
+}
 
 function inspect(path: string, isProbe: boolean): Inspection {
   try {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats === undefined) return { read: [path, missingStamp], changeMs: 0 };
-    return { read: [path, isProbe ? presentStamp : stampOf(path, stats)], changeMs: stats.ctimeMs };
+    return {
+      read: [path, isProbe && !stats.isFile() ? presentStamp : stampOf(path, stats)],
+      changeMs: stats.ctimeMs,
+    };
   } catch {
     return { read: [path, missingStamp], changeMs: 0 };
   }
@@ -128,8 +138,15 @@ function createAnnouncer(): Note {
     const key = `${access} ${path}`;
     if (seen.has(key) || ownFolders.some((folder) => path.startsWith(folder))) return;
     seen.add(key);
-    channel.postMessage(access === 'write' ? { written: path } : inspect(path, access === 'probe'));
+    channel.postMessage(
+      access === 'write' ? { written: changedByWriting(path) } : inspect(path, access === 'probe'),
+    );
   };
+}
+
+function changedByWriting(path: string): string[] {
+  if (!existsSync(path)) return [path, dirname(path)];
+  return isFile(path) ? [path] : [];
 }
 
 function observe(holder: object, name: string, accesses: readonly Access[]): void {
@@ -193,6 +210,6 @@ export function collectReads(): (startMs: number) => FileUse {
     const stamps = new Map<string, string>();
     for (const [path, stamp] of lasting.map(({ read }) => read))
       if ((stamps.get(path) ?? presentStamp) === presentStamp) stamps.set(path, stamp);
-    return { reads: [...stamps], written: [...written, ...written.map((path) => dirname(path))] };
+    return { reads: [...stamps], written };
   };
 }

@@ -1,4 +1,5 @@
 /** Tells a watcher which files a run reads, as early as each is known, so that even a run that fails has them. */
+import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { baselinePathOf } from '../../base/io/configNames.ts';
 import { isFile } from '../../base/io/isFile.ts';
@@ -16,6 +17,7 @@ export interface InputListener {
   code(closure: CodeClosure): void;
 }
 
+const compiledName = /\.(?:class|jar|dll|exe|wasm|beam|pyc)$/;
 const settingsName = /(?:^|\.)env(?:\.|$)|\.(?:json|ya?ml|toml|ini)$/;
 
 /** These hold packages or what a build has written. */
@@ -53,14 +55,22 @@ export function noteConfig(listener: InputListener | undefined, path: string): v
   listener?.files([baselinePathOf(path)]);
 }
 
-/** An adapter may consist of any source of the project, and of the files that its command names. */
+/** An adapter may consist of any source of the project, and of the programs that its command names. */
 export function noteAdapter(
   listener: InputListener | undefined,
   command: string,
   cwd: string,
 ): void {
-  const named = command.split(/[\s'"=]+/).map((word) => resolve(cwd, word));
-  listener?.files([...named.filter(isFile), ...filesUnder(projectRoot(cwd), sourceName)]);
+  if (listener === undefined) return;
+  const root = projectRoot(cwd);
+  const named = command.split(/[\s'"=:]+/).map((word) => resolve(cwd, word));
+  const programs = named.flatMap((path) => {
+    if (!isFile(path)) return path.startsWith(root) ? filesUnder(path, compiledName) : [];
+    const isExecutable = (statSync(path).mode & 0o111) !== 0;
+    return isExecutable || compiledName.test(path) || sourceName.test(path) ? path : [];
+  });
+  const { files, folders } = walk(root, sourceName);
+  listener.files([...programs, ...files, ...folders]);
 }
 
 /** All that the config names. Call it before the project is read. */
@@ -112,14 +122,20 @@ export function noteUnknownSettings(cwd: string): void {
   for (const path of [join(cwd, '.env'), ...filesUnder(cwd, settingsName)]) noteRead(path);
 }
 
-function filesUnder(path: string, name: RegExp): string[] {
-  try {
-    return readFolderUnobserved(path).flatMap((entry) => {
-      const each = join(path, entry.name);
-      if (!entry.isDirectory()) return name.test(entry.name) ? each : [];
-      return foreignFolder.test(entry.name) ? [] : filesUnder(each, name);
-    });
-  } catch {
-    return [];
-  }
+export const filesUnder = (folder: string, name: RegExp): string[] => walk(folder, name).files;
+
+function walk(root: string, name: RegExp): { files: string[]; folders: string[] } {
+  const files: string[] = [];
+  const folders: string[] = [];
+  const visit = (folder: string): void => {
+    for (const entry of readFolderUnobserved(folder)) {
+      const path = join(folder, entry.name);
+      if (entry.isDirectory() && !foreignFolder.test(entry.name)) folders.push(path);
+      else if (!entry.isDirectory() && name.test(entry.name)) files.push(path);
+    }
+  };
+  visit(root);
+  // Each visit may add to this list.
+  for (const folder of folders) visit(folder);
+  return { files, folders };
 }

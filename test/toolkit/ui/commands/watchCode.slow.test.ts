@@ -224,15 +224,19 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
         'src/helper.ts': prefixed("(await import('run')).default('scripts/prefix.cjs')"),
       },
     },
-  ] as const)('runs again after an edit of $kind', async ({ command, file, text, others }) => {
-    const project = createProject({ ...others, [file]: text(''), 'specs/mutants.json': '[]' });
-    const watcher = startWatching(project, commands[command]);
-    expect((await watcher.result()).verdict).toBe('ok');
-    project.write({ [file]: text('!') });
-    expect((await watcher.result()).verdict).toBe('FAILED');
-  });
+  ] as const)(
+    'runs again after an edit of $kind',
+    { tags: 'full' },
+    async ({ command, file, text, others }) => {
+      const project = createProject({ ...others, [file]: text(''), 'specs/mutants.json': '[]' });
+      const watcher = startWatching(project, commands[command]);
+      expect((await watcher.result()).verdict).toBe('ok');
+      project.write({ [file]: text('!') });
+      expect((await watcher.result()).verdict).toBe('FAILED');
+    },
+  );
 
-  it('runs again when a file appears that the code has looked for', async () => {
+  it('runs again when a file appears that the code has looked for', { tags: 'full' }, async () => {
     const project = createProject({
       'src/helper.ts': prefixed("fs.existsSync('.local') ? '!' : ''"),
     });
