@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { baselinePathOf } from '../../base/io/configNames.ts';
 import { isFile } from '../../base/io/isFile.ts';
-import { noteRead, readFolderUnobserved } from '../../base/io/observedReads.ts';
+import { noteRead, readFolderUnobserved } from '../../base/userCode/observedReads.ts';
 import { inputNamesIn, sourceName } from '../../base/io/watchedFiles.ts';
 import { codeClosure, isToolkit, type CodeClosure } from '../../base/userCode/codeClosure.ts';
 import type { LoadedConfig } from '../../config.ts';

@@ -3,7 +3,7 @@
  * thousands, so they are polled in turns. A run may write them itself, so a change during a run is
  * judged at its end.
  */
-import { presentStamp, stampOfRead, type FileUse } from '../../../base/io/observedReads.ts';
+import { presentStamp, stampOfRead, type FileUse } from '../../../base/userCode/observedReads.ts';
 
 const pathsPerPoll = 200;
 

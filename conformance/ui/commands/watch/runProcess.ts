@@ -4,7 +4,7 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import type { FileUse } from '../../../base/io/observedReads.ts';
+import type { FileUse } from '../../../base/userCode/observedReads.ts';
 import { stopGraceMs } from '../../library/ownProcess.ts';
 import { runVariable, type RunMessage, type RunOrder } from './watcherLink.ts';
 

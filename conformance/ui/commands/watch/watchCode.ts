@@ -9,7 +9,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { extname, resolve } from 'node:path';
 import { cachedBlocks } from '../../../base/codeCoverage/probes.ts';
-import { collectReads } from '../../../base/io/observedReads.ts';
+import { collectReads } from '../../../base/userCode/observedReads.ts';
 import { readText } from '../../../base/io/utf8.ts';
 import { isProjectFile } from '../../../base/userCode/codeClosure.ts';
 import { environmentFiles, preloadedModules } from '../../../base/userCode/nodeOptions.ts';

@@ -9,7 +9,7 @@
 import { relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import type { FileUse } from '../../../base/io/observedReads.ts';
+import type { FileUse } from '../../../base/userCode/observedReads.ts';
 import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';

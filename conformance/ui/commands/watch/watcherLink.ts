@@ -1,6 +1,6 @@
 /** The connection of a `RunProcess` to the watcher that has started it. */
 import { once } from 'node:events';
-import type { FileUse } from '../../../base/io/observedReads.ts';
+import type { FileUse } from '../../../base/userCode/observedReads.ts';
 
 export const runVariable = 'BISIM_WATCHED_RUN';
 

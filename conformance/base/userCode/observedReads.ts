@@ -10,7 +10,7 @@ import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:w
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { cacheFolder } from '../cache/cache.ts';
 import { isObject } from '../collections/isObject.ts';
-import { isFile } from './isFile.ts';
+import { isFile } from '../io/isFile.ts';
 
 /** A path, with its stamp just before it was first read. */
 export type ObservedRead = readonly [path: string, stamp: string];
