@@ -153,27 +153,31 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     expect((await watcher.result()).verdict).toBe('FAILED');
   });
 
-  it('runs the next version of a preloaded module, and of one with a computed name', async () => {
-    const project = createProject({
-      'specs/mutants.json': '[]',
-      'setup/preload.cjs': "process.env.SUFFIX ??= '';",
-      'lazy/prefix.cjs': "module.exports = '';",
-      'src/helper.ts': `export const written = (c: string) =>
+  it(
+    'runs the next version of a preloaded module, and of one with a computed name',
+    { tags: 'full' },
+    async () => {
+      const project = createProject({
+        'specs/mutants.json': '[]',
+        'setup/preload.cjs': "process.env.SUFFIX ??= '';",
+        'lazy/prefix.cjs': "module.exports = '';",
+        'src/helper.ts': `export const written = (c: string) =>
         require(['..', 'lazy', 'prefix.cjs'].join('/')) + c + process.env.SUFFIX;`,
-    });
-    const environment = { NODE_OPTIONS: '--require ./setup/preload.cjs' };
-    const watcher = startWatching(project, commands.verify, environment);
-    const verdicts = [(await watcher.result()).verdict];
-    for (const edit of [
-      { 'setup/preload.cjs': "process.env.SUFFIX ??= '!';" },
-      { 'setup/preload.cjs': "process.env.SUFFIX ??= '';" },
-      { 'lazy/prefix.cjs': "module.exports = '!';" },
-    ]) {
-      project.write(edit);
-      verdicts.push((await watcher.result()).verdict);
-    }
-    expect(verdicts).toEqual(['ok', 'FAILED', 'ok', 'FAILED']);
-  });
+      });
+      const environment = { NODE_OPTIONS: '--require ./setup/preload.cjs' };
+      const watcher = startWatching(project, commands.verify, environment);
+      const verdicts = [(await watcher.result()).verdict];
+      for (const edit of [
+        { 'setup/preload.cjs': "process.env.SUFFIX ??= '!';" },
+        { 'setup/preload.cjs': "process.env.SUFFIX ??= '';" },
+        { 'lazy/prefix.cjs': "module.exports = '!';" },
+      ]) {
+        project.write(edit);
+        verdicts.push((await watcher.result()).verdict);
+      }
+      expect(verdicts).toEqual(['ok', 'FAILED', 'ok', 'FAILED']);
+    },
+  );
 
   const prefixed = (expression: string) => `import * as fs from 'node:fs';
     const prefix = ${expression};
