@@ -52,8 +52,11 @@ function failedRows(columns: Columns, marked: MarkedRows): Failures {
   // A field such as `is_write` follows from the operation.
   if (writes.length === count - readCount && !isNamed) return none;
   // A field that is the same for all reads may be about writes alone.
-  if (reads.length === readCount) return { rows: writes, mayHaveLanded: false };
-  return haveResults(columns, reads) ? none : { rows, mayHaveLanded: true };
+  const onlyWrites: Failures = { rows: writes, mayHaveLanded: false };
+  if (reads.length === readCount) return onlyWrites;
+  if (!haveResults(columns, reads)) return { rows, mayHaveLanded: true };
+  // Marked reads have succeeded. Only the field's name can still suggest that marked writes have not.
+  return isNamed ? onlyWrites : none;
 }
 
 /** A read that failed returns nothing, or a placeholder such as -1, which nobody has written. */

@@ -67,6 +67,7 @@ describe.each([
 it.each([
   ['http', ['put a 200', 'put b 503', 'put c ECONNRESET', 'get b 304']],
   ['landed', ['put a true', 'put b false', 'get b -']],
+  ['acked', ['put a true', 'put b false', 'get b true', 'get b false']],
 ])('does not pass a read of a marked write beside other values of %s', async (column, calls) => {
   expect(await verdictOf(column, calls)).toBe('unknown');
 });
