@@ -18,17 +18,16 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished, vi } from 'vitest';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
+import { deferredIf } from '../tier.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import {
   copyExample,
   installTimeoutMs,
-  installWithNpm,
   repository,
   run,
   type ProcessResult,
 } from './packedPackage.ts';
 
-const runners = ['jest@30.5.2', 'mocha@11.8.0'];
 /** `.ci/withNode` sets this to the folder of the Node that the commands below must use. */
 const otherNode = process.env['BISIM_OTHER_NODE'];
 const node = otherNode === undefined ? process.execPath : join(otherNode, 'node');
@@ -198,7 +197,9 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
 
   beforeAll(() => {
     // Packages resolve upwards, and the subcommands' project has no Jest among its own.
-    installWithNpm(folder, ...runners);
+    mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
+    for (const name of ['jest', 'mocha', '.bin/jest', '.bin/mocha'])
+      symlinkSync(join(repository, 'node_modules', name), join(folder, 'node_modules', name));
     project = join(productionProject, 'runners');
     cpSync(join(import.meta.dirname, 'runnerProject'), project, { recursive: true });
     const typeScript = (define: string, file: string): string =>
@@ -221,27 +222,30 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
     writeFileSync(join(project, 'cases.json'), JSON.stringify(withReports));
   }, 2 * installTimeoutMs);
 
-  it.each([nodeTest, jestTest])(
-    "passes the manual's example, and returns the commands' claims and gaps: %s",
-    (runner, command, summary) => {
-      const parity = "import { registerTests } from './parity.mjs';\nregisterTests(test);\n";
-      writeFileSync(
-        join(project, 'conformance.test.mjs'),
-        example.replace('node:test', runner) + parity,
-      );
-      const { exit, out, err } = run('bash', ['-c', command], project, {
-        EXPECTED_NODE: nodeMajor,
-      });
-      expect(exit, out + err).toBe(0);
-      // The example has two tests, and parity.mjs has four besides those of the cases.
-      expect(Number(summary.exec(out + err)?.[1])).toBe(2 + 4 + 2 * cases.length);
-    },
-    600_000,
-  );
+  for (const [runner, command, summary] of [nodeTest, jestTest]) {
+    const options = { ...deferredIf(runner === 'node:test'), timeout: 600_000 };
+    it(
+      `passes the manual's example, and returns the commands' claims and gaps: ${runner}`,
+      options,
+      () => {
+        const parity = "import { registerTests } from './parity.mjs';\nregisterTests(test);\n";
+        writeFileSync(
+          join(project, 'conformance.test.mjs'),
+          example.replace('node:test', runner) + parity,
+        );
+        const { exit, out, err } = run('bash', ['-c', command], project, {
+          EXPECTED_NODE: nodeMajor,
+        });
+        expect(exit, out + err).toBe(0);
+        // The example has two tests, and parity.mjs has four besides those of the cases.
+        expect(Number(summary.exec(out + err)?.[1])).toBe(2 + 4 + 2 * cases.length);
+      },
+    );
+  }
 
-  it.each(['jest --coverage', 'mocha', 'node --test --experimental-test-coverage'])(
-    'runs verify in the CommonJS test that init writes for %s',
-    (test) => {
+  for (const test of ['jest --coverage', 'mocha', 'node --test --experimental-test-coverage']) {
+    const options = { ...deferredIf(test === 'jest --coverage'), timeout: 600_000 };
+    it(`runs verify in the CommonJS test that init writes for ${test}`, options, () => {
       const host = mkdtempSync(join(productionProject, 'host-'));
       const manifest = { scripts: { test }, devDependencies: { bisim: 'file:bisim.tgz' } };
       writeFileSync(join(host, 'package.json'), JSON.stringify(manifest));
@@ -264,7 +268,6 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
         0,
         expect.stringContaining('1 gap in the baseline'),
       ]);
-    },
-    600_000,
-  );
+    });
+  }
 });
