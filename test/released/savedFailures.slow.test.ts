@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { deferredIf } from '../tier.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 import { Workspace, type StepResult } from '../toolkit/transcripts/runner/workspace.ts';
 import { repository } from './unpack.ts';
@@ -98,6 +99,14 @@ function summaryOf(sample: string): string {
 const passes = { exitCode: 0, failingGaps: [] };
 const isInconclusive = { exitCode: 4, failingGaps: ['saved-in-another-order'] };
 
+/** The gate keeps a sample of each release, each format and each order of sets. */
+const deferredSamples = new Set([
+  'e0f6f556/race.schedule.json',
+  'bc2104fab/routes/failures/former.itf.json',
+  'bc2104fab/lease/failures/sorted.schedule.json',
+  'bc2104fab/lease/failures/either.schedule.json',
+]);
+
 describe.skipIf(!hasJava).each([
   ['failures/lock.itf.json', backwardsQueue, passes],
   ['a6af2f88/replay.schedule.json', stalledWorker, passes],
@@ -112,13 +121,15 @@ describe.skipIf(!hasJava).each([
   ['bc2104fab/counter/stopped.schedule.json', stopAfterFault, passes],
   ['bc2104fab/counter/mayStop.schedule.json', swallowedFault, passes],
 ])('%s', (sample, bug, repaired) => {
-  it('fails with its bug', async () => {
+  const options = deferredIf(deferredSamples.has(sample));
+
+  it('fails with its bug', options, async () => {
     const { exitCode, stdout, stderr } = await repeat(sample, bug, 'broken');
     expect(exitCode, stdout + stderr).toBe(1);
     expect(stdout).toContain(summaryOf(sample));
   });
 
-  it(`exits with ${repaired.exitCode} without it`, async () => {
+  it(`exits with ${repaired.exitCode} without it`, options, async () => {
     const { exitCode, failingGaps, stdout, stderr } = await repeat(sample, bug, 'correct');
     expect({ exitCode, failingGaps }, stdout + stderr).toEqual(repaired);
   });

@@ -19,6 +19,7 @@ import { LaunchFile } from '../../conformance/project/config/flagModel/launch/la
 import { readModels, readMutants } from '../../conformance/project/config/manifests.ts';
 import { readResultFile } from '../../conformance/ui/explore/results/readResultFile.ts';
 import { otherEncodings, utf8Encodings } from '../encodings.ts';
+import { deferredIf } from '../tier.ts';
 import { runInProcess } from './runInProcess.ts';
 import { toyFiles, toyModel, ToyProject, waitForExit } from './toyProject.ts';
 
@@ -312,6 +313,9 @@ const kinds: Record<string, Kind> = {
   },
 };
 
+/** One of these is invalid as UTF-8, and one is valid. Each other encoding is refused for one of those reasons. */
+const refusedInGate = new Set(['Latin-1', 'UTF-16 without a mark']);
+
 describe.each(Object.entries(kinds))('%s', (_title, kind) => {
   const { file, text, read, shows = '', isGzipped = false, name = file } = kind;
   const readSaved = (bytes: Buffer): ReturnType<Reader> =>
@@ -323,12 +327,14 @@ describe.each(Object.entries(kinds))('%s', (_title, kind) => {
     expect(output).toContain(shows);
   });
 
-  it.each(otherEncodings)('is refused in %s', async (_encoding, encode) => {
-    const { exitCode, output } = await readSaved(encode(text));
-    expect(output).toContain(`${name} is not UTF-8 text`);
-    expect(output).toContain('Save it as UTF-8');
-    expect(exitCode).toBe(2);
-  });
+  for (const [encoding, encode] of otherEncodings) {
+    it(`is refused in ${encoding}`, deferredIf(!refusedInGate.has(encoding)), async () => {
+      const { exitCode, output } = await readSaved(encode(text));
+      expect(output).toContain(`${name} is not UTF-8 text`);
+      expect(output).toContain('Save it as UTF-8');
+      expect(exitCode).toBe(2);
+    });
+  }
 });
 
 it('stops decoding expressions at :quit, although the pipe stays open', async () => {

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { replayBinding } from '../../../conformance/index.ts';
 import type { ReplayReport } from '../../../conformance/results/schemas/replayReport.ts';
 import { startPostgres, type PostgresServer } from '../../../bench/postgres/server.ts';
+import { deferredIf } from '../../tier.ts';
 import type { Bug } from './wallet.ts';
 
 let server: PostgresServer;
@@ -21,16 +22,18 @@ export async function check(
 /** A bug, the kind of its failure, and an action that it involves. */
 type Symptom = [bug: Bug, kind: string, action: string];
 
-/** Starts a server for the enclosing suite, and declares a test for each bug. */
+/** Starts a server for the enclosing suite, and declares a test for each bug. The gate runs only the first. */
 export function testBugs(symptoms: readonly Symptom[]): void {
   beforeAll(async () => void (server = await startPostgres()), 120_000);
   afterAll(() => server.stop(), 120_000);
 
-  it.each(symptoms)('fails with %s', async (bug, kind, action) => {
-    const [failure] = (await check(bug, { steps: 10_000 })).failures;
-    expect(failure?.kind).toBe(kind);
-    const { lanes, events } = failure!.schedule!;
-    expect(lanes.some(({ label }) => label.startsWith(action))).toBe(true);
-    expect(events.some(({ source }) => source?.includes('wallet.ts:'))).toBe(true);
-  });
+  for (const [index, [bug, kind, action]] of symptoms.entries()) {
+    it(`fails with ${bug}`, deferredIf(index > 0), async () => {
+      const [failure] = (await check(bug, { steps: 10_000 })).failures;
+      expect(failure?.kind).toBe(kind);
+      const { lanes, events } = failure!.schedule!;
+      expect(lanes.some(({ label }) => label.startsWith(action))).toBe(true);
+      expect(events.some(({ source }) => source?.includes('wallet.ts:'))).toBe(true);
+    });
+  }
 }

@@ -1,4 +1,4 @@
-/** One bug of each kind: a conflict, an anomaly and a crash. wallet.long.test.ts has the other seven. */
+/** One bug of each kind: a crash, a conflict and an anomaly. wallet.long.test.ts has the other seven. */
 import { describe, expect, it } from 'vitest';
 import { hasPostgres } from '../../../bench/postgres/server.ts';
 import { isLong } from '../../tier.ts';
@@ -6,9 +6,9 @@ import { check, testBugs } from './study.ts';
 
 describe.skipIf(!hasPostgres)('a wallet on PostgreSQL', { timeout: 600_000 }, () => {
   testBugs([
+    ['tornWrite', 'forbidden', 'Deposit'],
     ['uniqueViolation', 'threw', 'Deposit'],
     ['writeSkew', 'forbidden', 'Hold'],
-    ['tornWrite', 'forbidden', 'Deposit'],
   ]);
 
   it('passes without a bug', { tags: 'full' }, async () => {

@@ -223,7 +223,7 @@ describe.each([
       const tree = new SourceTree(files);
       const file = withOrder(tree, await saveFailure(tree, subject(tree, 0)), 'former');
       const binding = { ...subject(tree, position), waivers: { [file]: 'a known bug' } };
-      return (await replayBinding(binding, { checker: 'engine', gaps: {} })).report;
+      return (await replayBinding(binding, { checker: 'engine', steps: 500, gaps: {} })).report;
     }
 
     it('excuses its bug', async () => {
