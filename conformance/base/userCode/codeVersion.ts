@@ -4,7 +4,7 @@
  * Invariant: if `isCurrent` holds after a run, then every thread of that run has loaded the very bytes
  * that `hash` covers. An edit that was undone meanwhile restores the hash, but not the stamp.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashFiles, hashParts, stampFiles } from '../cache/contentHash.ts';
 import { hashToolkitSources } from '../installation/toolkitHash.ts';
@@ -14,7 +14,10 @@ import { preloadedFiles } from './resolveImport.ts';
 import { buildInputs } from './sourceMap.ts';
 
 export interface CodeVersion {
-  /** Covers the content of the files and packages, how they are compiled, the toolkit and Node. */
+  /**
+   * Covers the content of the files and packages, how they are compiled, the environment variables that
+   * the files name, the toolkit and Node.
+   */
   readonly hash: string;
   readonly stamp: string;
 }
@@ -25,7 +28,7 @@ const packageHashes = new Map<string, string>();
 export function codeVersion(root: string, closure: CodeClosure): CodeVersion {
   const files = versionedFiles(closure);
   const stamps = [stampFiles(files)];
-  const hashes = [hashFiles(root, files), closure.settingsHash ?? ''];
+  const hashes = [hashFiles(root, files), closure.settingsHash ?? '', ...namedVariables(files)];
   for (const [folder, paths] of listPackages(closure.packageFolders ?? [])) {
     const stamp = stampFiles(paths);
     const hash = packageHashes.get(stamp) ?? hashFiles(folder, paths);
@@ -35,6 +38,17 @@ export function codeVersion(root: string, closure: CodeClosure): CodeVersion {
   }
   const hash = hashParts([...hashes, hashToolkitSources(), process.version]);
   return { hash, stamp: hashParts(stamps) };
+}
+
+/** A switch in a binding may weaken its check without changing a branch of the code under test. */
+function namedVariables(files: readonly string[]): string[] {
+  const words = files
+    .map((path) => readFileSync(path))
+    .filter((bytes) => bytes.includes('env'))
+    .flatMap((bytes) => bytes.toString('latin1').match(/\b[A-Z]\w+/g) ?? []);
+  return [...new Set(words)]
+    .filter((name) => name in process.env)
+    .map((name) => `${name}=${process.env[name]}`);
 }
 
 /** The files of the project that a version covers. */
