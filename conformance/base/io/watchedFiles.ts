@@ -37,7 +37,7 @@ function statsOf(path: string): Stats | undefined {
 const stampOf = (stats: Stats | undefined): string =>
   stats === undefined ? 'missing' : `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
 
-export function inputNamesIn(folder: string): string[] {
+function inputNamesIn(folder: string): string[] {
   try {
     return readdirSync(folder).filter(isInputName);
   } catch {
@@ -74,6 +74,10 @@ export class WatchedFiles {
 
   get paths(): string[] {
     return [...this.#versions.keys()];
+  }
+
+  has(path: string): boolean {
+    return this.#versions.has(path);
   }
 
   /** The paths that have changed since `beginReading`, as far as the last scan has seen. */

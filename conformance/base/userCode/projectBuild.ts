@@ -164,7 +164,7 @@ export class ProjectBuild {
     return this.aliasTargets(importer, specifier).find(hasTypes) ?? specifier;
   }
 
-  aliasTargets(importer: string, specifier: string): string[] {
+  private aliasTargets(importer: string, specifier: string): string[] {
     const isPath = /^(\.|file:|data:)/.test(specifier) || isAbsolute(specifier);
     const tsconfig = isPath || isBuiltin(specifier) ? undefined : this.editorTsconfigOf(importer);
     if (tsconfig?.options === undefined) return [];

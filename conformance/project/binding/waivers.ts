@@ -1,7 +1,7 @@
 /** A binding's `waivers`, before replay has read and validated them. */
-import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
+import { isFile } from '../../base/io/isFile.ts';
 
 /** Also true for a malformed field, which replay must reject. */
 export function hasWaivers(binding: object): boolean {
@@ -9,12 +9,11 @@ export function hasWaivers(binding: object): boolean {
   return waivers !== undefined && (typeof waivers !== 'object' || filesOf(binding).length > 0);
 }
 
-/** The absolute paths of the waived failures. */
-export function waivedFiles(binding: object, root: string): Record<'found' | 'missing', string[]> {
-  const paths = filesOf(binding).map((file) => resolve(root, file));
-  const exists = (path: string): boolean =>
-    statSync(path, { throwIfNoEntry: false })?.isFile() === true;
-  return { found: paths.filter(exists), missing: paths.filter((path) => !exists(path)) };
+/** The absolute paths of the waived failures that exist. */
+export function waivedFiles(binding: object, root: string): string[] {
+  return filesOf(binding)
+    .map((file) => resolve(root, file))
+    .filter(isFile);
 }
 
 const filesOf = (binding: object): string[] => Object.keys(Object(Reflect.get(binding, 'waivers')));

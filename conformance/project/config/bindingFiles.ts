@@ -21,8 +21,6 @@ import { filesLoadedFor } from '../../base/userCode/loadModule.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { cacheFolder } from '../../base/cache/cacheFolder.ts';
 import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles.ts';
-import { nearestConfig } from '../../base/io/configNames.ts';
-import { noteCode, noteConfig, type InputListener } from './inputListener.ts';
 import { moduleNamedByCfg } from './rootModule.ts';
 import { firstModelFlag, type FlagModelRequest } from './flagModel/modelFlags.ts';
 
@@ -68,7 +66,6 @@ interface BindingRequest {
   readonly from: string;
   /** The time limit for loading the file, in seconds. */
   readonly timeout?: number | undefined;
-  readonly inputs?: InputListener | undefined;
 }
 
 export async function bindingFiles(request: BindingRequest): Promise<BoundModel> {
@@ -87,9 +84,6 @@ async function loadBindingFile(request: BindingRequest): Promise<BoundModel | Bo
     'binding',
     'Give the file that exports the result of defineBinding.',
   );
-  noteCode(request.inputs, path);
-  const config = request.inputs && nearestConfig(dirname(path));
-  if (config !== undefined) noteConfig(request.inputs, config);
   // Transpiling dominates the loading time, so its output is cached by the hash of the source.
   const binding = await loadAnyBinding(path, cacheFolder('transpiled'), timeout && timeout * 1000);
   const flag = firstModelFlag(modelFlags);
@@ -178,7 +172,6 @@ export function modelFiles(
   const cfg = resolveCfgPath(binding, request, root);
   const spec = resolve(root, binding.spec);
   const libraries = (binding.libraries ?? []).map((folder) => resolve(root, folder));
-  request.inputs?.files([spec, ...(cfg === undefined ? [] : [cfg])]);
   return specFiles({
     spec: request.module ?? (cfg && moduleNamedByCfg(cfg)) ?? spec,
     libraries,
@@ -200,13 +193,7 @@ export function closureOf(binding: CodeBinding | RecordedSpec, path: string): Co
   const root = projectRoot(dirname(path));
   const closure = codeClosure(path, filesLoadedFor(binding));
   // Like a tsconfig, a waived failure does not run, but decides the result.
-  const { found, missing } = waivedFiles(binding, root);
-  const { buildFiles = [], missingFiles = [] } = closure;
-  return {
-    ...closure,
-    buildFiles: [...buildFiles, ...found],
-    missingFiles: [...missingFiles, ...missing],
-  };
+  return { ...closure, buildFiles: [...(closure.buildFiles ?? []), ...waivedFiles(binding, root)] };
 }
 
 function resolveCfgPath(

@@ -57,7 +57,7 @@ export class LastPasses {
   constructor(
     project: Project,
     { config, path: configPath }: ConfigFile,
-    request: SelectionOptions & { readonly passSeries?: string | undefined },
+    request: SelectionOptions,
     context: RunContext,
   ) {
     const { options, selectedModels } = select(project, request);
@@ -77,7 +77,7 @@ export class LastPasses {
       .map(({ name, path }) => ({ names: [name], models: [], path }));
     this.#checks = [...bindings, ...races];
     // A part of a project accepts gaps that the whole does not.
-    const extent = [request.tier === 'long', request.only, request.shard, request.passSeries];
+    const extent = [request.tier === 'long', request.only, request.shard];
     const setUp = [codeVersion(project.root, codeClosure(configPath)).hash];
     // A package may load another that it does not declare.
     const lockfiles = packageFilesOf(project.root).filter((path) => existsSync(path));

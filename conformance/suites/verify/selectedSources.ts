@@ -1,9 +1,9 @@
 /** Lists the sources on which the result of a `verify` run depends. Of an adapter, only `code` names any. */
 import { resolve } from 'node:path';
+import { findUnder } from '../../base/io/projectFiles.ts';
 import { sourceName } from '../../base/io/watchedFiles.ts';
 import { codeClosure } from '../../base/userCode/codeClosure.ts';
 import { filesAndSettingsOf } from '../../project/config/changedFiles.ts';
-import { filesUnder } from '../../project/config/inputListener.ts';
 import type { Project } from '../../project/config/project.ts';
 import { specClosure } from '../../tla/modules/specClosure.ts';
 import { select, whyNotSelected, type SelectionOptions } from './selection.ts';
@@ -30,7 +30,7 @@ export function selectedSources(
     ...(request.record ? [] : (project.settingsFiles ?? [])),
     ...models.flatMap(({ cfg, closure }) => [cfg, ...closure.files]),
     ...models.flatMap(({ binding }) => (binding ? filesAndSettingsOf(binding.closure) : [])),
-    ...adapterCode.flatMap((folder) => filesUnder(resolve(root, folder), sourceName)),
+    ...adapterCode.flatMap((folder) => findUnder(resolve(root, folder), sourceName).files),
     ...specs.flatMap(({ cfg, module }) => [
       cfg,
       ...filesOf(() => specClosure(module, libraries).files),

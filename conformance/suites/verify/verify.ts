@@ -8,8 +8,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { findConfig, loadConfig, type LoadedConfig } from '../../config.ts';
-import { noteConfig, noteDeclaredFiles, noteProject } from '../../project/config/inputListener.ts';
-import type { InputListener } from '../../project/config/inputListener.ts';
 import { ChangedFiles } from '../../project/config/changedFiles.ts';
 import type { Project } from '../../project/config/project.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
@@ -59,8 +57,6 @@ export interface VerifyRequest {
    * not run. A run that records or updates the baseline leaves out none. Default: false.
    */
   readonly changed?: boolean | undefined;
-  /** Under `--watch`, only the passes of the same series count for `changed`. */
-  readonly passSeries?: string | undefined;
   /** Runs only this part of the selected checks. */
   readonly shard?: Shard | undefined;
   /** How many tasks run at once. Replaces the `parallel` of the project's config. */
@@ -81,8 +77,8 @@ export interface VerifyRequest {
   readonly signal: AbortSignal;
   /** Collects state graph drawings for the HTML report. */
   readonly pictures: boolean;
-  /** Present under `--watch`, where the mutants wait for all other tasks. */
-  readonly inputs?: InputListener | undefined;
+  /** Under `--watch`, the mutants wait for all other tasks. */
+  readonly isWatched?: boolean | undefined;
 }
 
 export interface VerifiedProject {
@@ -101,13 +97,9 @@ export async function verifyProject(
   rejectInvalidOptions('verify', { parallel: options.parallel });
   const transpileCacheFolder = cacheFolder('transpiled');
   const config = findConfig(options.from, options.config);
-  const { inputs } = options;
-  noteConfig(inputs, config);
   const loadedConfig = await loadConfig(config, transpileCacheFolder);
-  noteDeclaredFiles(inputs, loadedConfig);
   const { project, java, jar } = await withJar(loadedConfig, options, async (awaitJar) => {
     const loaded = await loadSelected(loadedConfig, options, transpileCacheFolder);
-    noteProject(inputs, loaded);
     const found = await javaForRun(loaded, { ...options, onNotice: listener.notice });
     return { project: loaded, java: found, jar: found && (await awaitJar()) };
   });
@@ -241,7 +233,7 @@ async function runAll(
   listener: VerifyListener,
 ): Promise<Pick<SummaryInput, 'results' | 'skipped' | 'omitted' | 'times' | 'bail'>> {
   const usual = plan(project, { ...options, titles, java: context.tlc !== undefined });
-  const planned = options.inputs ? { ...usual, tasks: withMutantsLast(usual.tasks) } : usual;
+  const planned = options.isWatched ? { ...usual, tasks: withMutantsLast(usual.tasks) } : usual;
   const { tasks, skipped, omitted } = planned;
   const bail = options.bail ? new Bail() : undefined;
   const signal = bail ? AbortSignal.any([options.signal, bail.signal]) : options.signal;

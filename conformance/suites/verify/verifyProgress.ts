@@ -26,7 +26,7 @@ export interface VerifyProgressInput {
     readonly only?: string;
     readonly shard?: Shard | undefined;
     readonly gaps?: GapPolicy | undefined;
-    readonly inputs?: object | undefined;
+    readonly isWatched?: boolean | undefined;
   };
 }
 
@@ -95,7 +95,7 @@ export function makeVerifyProgress(
     bail?.add(task, result, failsProtocol);
   };
   const openChecks = new Set(tasks.map(({ task }) => task).filter((task) => !judgesMutants(task)));
-  const announcesMutants = options.inputs !== undefined && openChecks.size < tasks.length;
+  const announcesMutants = options.isWatched === true && openChecks.size < tasks.length;
   const unpassed: TaskEnding[] = [];
   const endCheck = (task: Task): void => {
     const wasLast = openChecks.delete(task) && openChecks.size === 0;
@@ -105,7 +105,7 @@ export function makeVerifyProgress(
     ...listener,
     finished(task, result, seconds) {
       // An edit has cancelled this task, which is no news.
-      if (options.inputs !== undefined && signal.aborted) return;
+      if (options.isWatched && signal.aborted) return;
       const ending = { task, result, verdict: taskVerdict(result, policy), seconds };
       listener.finished(ending);
       if (!hasPassed(ending)) unpassed.push(ending);

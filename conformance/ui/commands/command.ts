@@ -19,7 +19,6 @@ import { parsed, repeatable, toggle, type argument, type argumentList } from './
 import type { FlagsOf } from './options.ts';
 import { onTerminationSignal } from '../../base/io/signals.ts';
 import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
-import type { InputListener } from '../../project/config/inputListener.ts';
 import { StrayErrors } from '../../base/userCode/strayErrors.ts';
 import { endProcess, pendingTimers, refuseExits } from './processEnd.ts';
 import { watcherLink } from './watch/watcherLink.ts';
@@ -35,9 +34,8 @@ export interface CommandEnvironment {
   readonly progress: ProgressSink;
   /** Present if the command takes a cfg. It must reach `specFiles`. */
   readonly modelFlags?: FlagModelRequest | undefined;
-  /** Present under `--watch`. */
-  readonly inputs?: InputListener | undefined;
-  readonly passSeries?: string;
+  /** Whether this is one run of a watcher. */
+  readonly isWatched?: boolean;
 }
 
 export interface CommandContext extends CommandEnvironment {

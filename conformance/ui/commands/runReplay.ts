@@ -3,7 +3,7 @@
  * under test is attached by a binding or, with --exec, by an adapter process. A failure's `repeat`
  * is the command that reproduces it.
  */
-import { dirname, relative, resolve } from 'node:path';
+import { relative } from 'node:path';
 import {
   openAnyBinding,
   type BoundCode,
@@ -15,12 +15,6 @@ import {
   otherModelNote,
   requireModelOfTraces,
 } from '../../project/config/modelOfTraces.ts';
-import { nearestConfig } from '../../base/io/configNames.ts';
-import { writtenCfg } from '../../project/config/flagModel/store.ts';
-import { noteConfig, noteDeclaredFiles, noteModel } from '../../project/config/inputListener.ts';
-import { noteAdapter, type InputListener } from '../../project/config/inputListener.ts';
-import { cacheFolder } from '../../base/cache/cacheFolder.ts';
-import { loadConfig } from '../../config.ts';
 import { findCode, type NamedCode } from '../../project/config/namedCode.ts';
 import { specFiles } from '../../project/config/specFiles.ts';
 import { guidedSummary } from '../../report/text/guidedText.ts';
@@ -98,10 +92,10 @@ async function replayNamed(
   given: ReplayFlags,
   context: CommandEnvironment,
 ): Promise<Outcome> {
-  const { signal, cwd: from, modelFlags, inputs } = context;
+  const { signal, cwd: from, modelFlags } = context;
   const code: NamedCode =
     given.exec === undefined
-      ? await findWatchedCode(word, config, context)
+      ? await findCode(word, { cfg: config, from })
       : { path: word, cfg: config, adapter: { command: given.exec, cwd: from } };
   const { path, cfg, module, row, adapter } = code;
   const mode = given.mode ?? (given.trace === undefined ? samplingMode(row) : undefined);
@@ -117,10 +111,9 @@ async function replayNamed(
     ...(adapter && { exec: adapter.command }),
   };
   if (adapter === undefined) {
-    const request = { from, modelFlags, cfg, module, timeout: flags.timeout, inputs };
+    const request = { from, modelFlags, cfg, module, timeout: flags.timeout };
     return replayOpened(await openAnyBinding(path, request), flags, context);
   }
-  noteAdapter(inputs, adapter.command, adapter.cwd);
   const { withAdapter } = await import('../../checks/replay/adapter/withAdapter.ts');
   const files = await specFiles({
     from,
@@ -135,24 +128,6 @@ async function replayNamed(
   return withAdapter({ ...adapter, files, processes, jar, signal, onOutput }, (boundModel) =>
     replayOpened(boundModel, { ...flags, workers: 1 }, context),
   );
-}
-
-/** A model's name leads to its binding only if that loads. Until it does, a watcher needs the whole project. */
-async function findWatchedCode(
-  word: string,
-  cfg: string | undefined,
-  { cwd: from, inputs }: CommandEnvironment,
-): Promise<NamedCode> {
-  try {
-    return await findCode(word, { cfg, from });
-  } catch (error) {
-    const isLoadError = error instanceof UsageError && error.code === 'load-failed';
-    const config = inputs && isLoadError ? nearestConfig(from) : undefined;
-    if (config === undefined) throw error;
-    noteConfig(inputs, config);
-    noteDeclaredFiles(inputs, await loadConfig(config, cacheFolder('transpiled')));
-    throw error;
-  }
 }
 
 const checksHistories = ({ tours, mode }: ListedModel['row']): boolean =>
@@ -180,8 +155,6 @@ async function replayOpened(
     ...rest
   } = flags;
   const { signal, cwd: from, environment } = context;
-  const traceFiles = (trace ?? []).map((file) => resolve(from, file));
-  noteReplay(context.inputs, boundModel, traceFiles);
   const sink = context.progress;
   const progress = makeProgress({ sink, environment, total: 1, hasHeartbeat: true });
   const task = `replay of ${boundModel.binding.name}`;
@@ -230,22 +203,6 @@ async function replayOpened(
   } finally {
     progress.end();
   }
-}
-
-/** Tells a watcher what the replay reads besides the binding. */
-function noteReplay(
-  inputs: InputListener | undefined,
-  { path, files, closure }: BoundModel | BoundCode,
-  traces: readonly string[],
-): void {
-  if (inputs === undefined) return;
-  inputs.files(traces);
-  if (closure !== undefined) inputs.code(closure);
-  const cfg = files && writtenCfg(files.cfg);
-  const config = nearestConfig(dirname(path)) ?? (cfg && nearestConfig(dirname(cfg)));
-  if (config !== undefined) noteConfig(inputs, config);
-  if (files === undefined || cfg === undefined) return;
-  noteModel(inputs, { ...files, cfg });
 }
 
 function withHistoriesWarning(replay: ConcludedReplay): ConcludedReplay {

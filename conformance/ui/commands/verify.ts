@@ -59,7 +59,7 @@ const flags = {
   ...jarFlags,
   watch: withDetails(
     toggle('Verify again whenever the code, a spec or the config changes', false),
-    'Only the checks that an edit affects run again, and the mutants come last. An edit cancels the run in progress, and consequences are not searched',
+    'The mutants come last, and --changed leaves out unaffected checks. An edit cancels the run in progress, and consequences are not searched',
   ),
 } as const;
 

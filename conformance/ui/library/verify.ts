@@ -10,10 +10,7 @@ export type { VerifyResult };
 
 // Only the command writes a baseline. A test that did would pass with every new gap.
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`, and have their defaults. */
-export interface VerifyOptions extends Omit<
-  VerifyRequest,
-  'baseline' | 'inputs' | 'passSeries' | 'tier'
-> {
+export interface VerifyOptions extends Omit<VerifyRequest, 'baseline' | 'isWatched' | 'tier'> {
   /** `default` may also be written `fast`, as in a report. */
   readonly tier: VerifyRequest['tier'] | 'default';
   /** Default: no progress is shown. */

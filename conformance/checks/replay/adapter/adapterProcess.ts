@@ -7,6 +7,7 @@
  */
 
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { channel } from 'node:diagnostics_channel';
 import { performance } from 'node:perf_hooks';
 import { stripVTControlCharacters } from 'node:util';
 import { ModelUndecided } from '../../../base/errors/modelUndecided.ts';
@@ -64,6 +65,8 @@ export class AdapterProcess {
 
   constructor(private readonly command: AdapterCommand) {
     const [program = '', ...args] = command.words;
+    // A watcher cannot see what the process reads.
+    channel('bisim:adapter').publish({ kind: 'adapter', words: command.words, cwd: command.cwd });
     // Uses a separate process group, so that its children (`go run`, `cargo run`) are killed with
     // it.
     const detached = process.platform !== 'win32';

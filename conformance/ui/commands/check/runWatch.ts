@@ -2,8 +2,9 @@
  * Implements `bisim check --watch`. The engine reports at once whether the model is safe, and TLC
  * confirms that.
  */
+import { dirname } from 'node:path';
 import { findSpec, type FoundSpec } from '../../../project/config/specFiles.ts';
-import { noteModel } from '../../../project/config/inputListener.ts';
+import { modelSources } from '../../../project/config/modelSources.ts';
 import { isolateConfigs } from '../../../project/config/projectSettings.ts';
 import { taskError } from '../../../project/tasks/taskError.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
@@ -17,7 +18,6 @@ import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 import { reportingFlagModels } from '../flagModels.ts';
 import { resultOf, watchCommand } from '../watch/watchCommand.ts';
 import type { RunResult, WatchContext, WatchedRun } from '../watch/watchCommand.ts';
-import { inputListener } from '../watch/watchedInputs.ts';
 import { budgetOfFlags } from './budgetFlags.ts';
 import { runCheck } from './runCheck.ts';
 import { specRequest } from './oneModel.ts';
@@ -34,8 +34,9 @@ export async function runWatch(
   const check = async (each: WatchedRun): Promise<Outcome> => {
     const cfgs = flags.config ?? [undefined];
     models = await Promise.all(cfgs.map((cfg) => findSpec(specRequest(spec, cfg, flags, each))));
-    const inputs = inputListener(each.watch);
-    for (const model of models) noteModel(inputs, model);
+    const paths = models.flatMap((model) => [...modelSources(model), ...model.libraryPaths]);
+    // A new file in one of their folders may be the module that a name means.
+    each.watch([...paths, ...paths.map((path) => dirname(path))]);
     const print = (text: string): void => each.print(terminalText(text));
     return runCheck(spec, flags, each, { isWhole: true, isShared: true, print });
   };

@@ -49,7 +49,7 @@ function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<Ve
   rejectConflictingFlags(flags);
   const request: VerifyRequest = {
     signal,
-    inputs: context.inputs,
+    isWatched: context.isWatched,
     pictures: flags.reporter?.some(({ kind }) => kind === 'html') ?? false,
     cache,
     record,
@@ -58,7 +58,6 @@ function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<Ve
     tier: storedTier(tier ?? 'default'),
     isTierExplicit: tier !== undefined,
     changed: flags.changed,
-    passSeries: context.passSeries,
     bail: flags.bail,
     consequences: flags.consequences,
     shard: flags.shard,

@@ -4,20 +4,21 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import type { FileUse } from '../../../base/userCode/observedReads.ts';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
 import { stopGraceMs } from '../../library/ownProcess.ts';
-import { runVariable, type RunMessage, type RunOrder } from './watcherLink.ts';
+import { fileUseDescriptor, type FileUse } from './fileUse.ts';
+import { runVariable, type RunOrder } from './watcherLink.ts';
 
 export interface RunEnd {
   /** Null if the process was killed, or did not start. */
   readonly exitCode: number | null;
   readonly output: string;
-  /** The files that the checks import. */
-  readonly imports: readonly string[];
-  readonly fileUse: FileUse | undefined;
 }
 
 const hasProcessGroups = process.platform !== 'win32';
+const observerUrl = new URL('../../../../bundle/observeReads.cjs', import.meta.url);
 const startEnvironmentPath = '/proc/self/environ';
 
 /** A preloaded module may have changed `process.env`. Only Linux tells what it was before. */
@@ -33,11 +34,19 @@ export class RunProcess {
   readonly #ended: Promise<number | null>;
 
   /** The process loads the toolkit, and then waits for `run`. */
-  constructor() {
+  constructor(onUse: (use: FileUse) => void) {
     const [, script, ...args] = process.argv;
-    const env = { ...startEnvironment(), [runVariable]: '1' };
-    const child = fork(script!, args, { env, detached: hasProcessGroups });
+    const { NODE_OPTIONS = process.env['NODE_OPTIONS'] ?? '', ...others } = startEnvironment();
+    // Node preloads the modules of this variable before those of the command line.
+    const options = `--require ${JSON.stringify(fileURLToPath(observerUrl))} ${NODE_OPTIONS}`;
+    const child = fork(script!, args, {
+      env: { ...others, NODE_OPTIONS: options, [runVariable]: '1' },
+      stdio: ['inherit', 'inherit', 'inherit', 'ipc', 'pipe'],
+      detached: hasProcessGroups,
+    });
     this.#child = child;
+    const uses = createInterface(child.stdio[fileUseDescriptor] as Readable);
+    uses.on('line', (line) => onUse(JSON.parse(line) as FileUse));
     this.#ended = new Promise((resolve) => {
       child.on('close', resolve).on('error', () => resolve(null));
     });
@@ -47,25 +56,14 @@ export class RunProcess {
     return this.#child.connected;
   }
 
-  async run(
-    order: RunOrder,
-    watch: (paths: readonly string[]) => void,
-    signal: AbortSignal,
-  ): Promise<RunEnd> {
+  async run(order: RunOrder, signal: AbortSignal): Promise<RunEnd> {
     let output = '';
-    let fileUse: FileUse | undefined;
-    const imports: string[] = [];
-    this.#child.on('message', (message: RunMessage) => {
-      if ('paths' in message) watch(message.paths);
-      else if ('imports' in message) imports.push(...message.imports);
-      else if ('fileUse' in message) fileUse = message.fileUse;
-      else if ('output' in message) output += message.output;
-    });
+    this.#child.on('message', (text: string) => (output += text));
     if (signal.aborted) void this.stop();
     else this.#child.send(order, () => undefined);
     signal.addEventListener('abort', () => void this.stop(), { once: true });
     const exitCode = await this.#ended;
-    return { exitCode, output, imports, fileUse };
+    return { exitCode, output };
   }
 
   async stop(): Promise<void> {

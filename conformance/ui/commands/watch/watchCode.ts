@@ -5,39 +5,40 @@
  *
  * Invariant: no process loads the user's code for more than one run, or before the order for it.
  */
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
+import { statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
 import { cachedBlocks } from '../../../base/codeCoverage/probes.ts';
-import { collectReads } from '../../../base/userCode/observedReads.ts';
+import { isFile } from '../../../base/io/isFile.ts';
+import { findUnder } from '../../../base/io/projectFiles.ts';
 import { readText } from '../../../base/io/utf8.ts';
-import { isProjectFile } from '../../../base/userCode/codeClosure.ts';
+import { sourceName } from '../../../base/io/watchedFiles.ts';
 import { environmentFiles, preloadedModules } from '../../../base/userCode/nodeOptions.ts';
 import { isTypeScript } from '../../../base/userCode/projectBuild.ts';
-import { preloadedFiles } from '../../../base/userCode/resolveImport.ts';
 import { timerMsMax, withWatchdog } from '../../../base/userCode/watchdog.ts';
 import { warmUpCompiler, warmUpLoader } from '../../../project/binding/warmUpLoader.ts';
-import {
-  noteSettings,
-  noteUnknownSettings,
-  type InputListener,
-} from '../../../project/config/inputListener.ts';
+import { packageFilesOf } from '../../../project/config/packageFiles.ts';
+import { projectRoot } from '../../../project/config/specFiles.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { exitProcess } from '../processEnd.ts';
+import type { FileUse } from './fileUse.ts';
 import { RunProcess } from './runProcess.ts';
 import { resultOf, watchCommand } from './watchCommand.ts';
 import type { RunResult, WatchContext, WatchedCommand, WatchedRun } from './watchCommand.ts';
-import { inputListener } from './watchedInputs.ts';
 import { watcherLink } from './watcherLink.ts';
 
 export interface CodeCommand extends Pick<WatchedCommand, 'name' | 'subject' | 'flags'> {
+  /** Any path in the project. */
+  readonly place: string;
   /** Does what it can for `run` without reading a file of the project. */
   readonly prepare?: () => void;
   readonly run: (context: CommandEnvironment) => Promise<Outcome>;
 }
+
+const compiledName = /\.(?:class|jar|dll|exe|wasm|beam|pyc)$/;
 
 export function watchCode(command: CodeCommand, context: WatchContext): Promise<Outcome> {
   return watcherLink === undefined ? watchRuns(command, context) : runWhenOrdered(command, context);
@@ -47,37 +48,45 @@ async function watchRuns(command: CodeCommand, context: WatchContext): Promise<O
   // Node reads these as soon as a process starts, which must then be after the edit.
   const canStartEarly = preloadedModules().length === 0 && environmentFiles().length === 0;
   let next: RunProcess | undefined;
-  let series = '';
-  // Any check may depend on another file, such as the config, data or the script of a child process.
-  const specsAndSources = new Set<string>();
+  const root = projectRoot(resolve(context.cwd, command.place));
   const run = async (each: WatchedRun): Promise<RunResult> => {
-    const current = next?.isAlive ? next : new RunProcess();
-    const mayHaveSkipped =
-      each.edits.length > 0 && each.edits.every((path) => specsAndSources.has(path));
-    if (!mayHaveSkipped) series = randomUUID();
-    const watch = (paths: readonly string[]): void => {
-      each.watch(paths);
-      for (const path of paths) if (/\.(?:tla|cfg)$/.test(path)) specsAndSources.add(path);
+    const onUse = (use: FileUse): void => {
+      if (use.kind === 'adapter') each.watch(adapterFiles(use.words, use.cwd));
+      else if (use.kind === 'read') each.read.noteRead(use);
+      else each.read.noteChange(use.kind, use.path);
     };
-    const { exitCode, output, imports, fileUse } = await current.run(
-      { series, edits: each.edits },
-      watch,
-      each.signal,
-    );
-    for (const path of imports) if (!path.endsWith('.json')) specsAndSources.add(path);
-    next = canStartEarly && !context.signal.aborted ? new RunProcess() : undefined;
+    const current = next?.isAlive ? next : new RunProcess(onUse);
+    const ended = current.run({ edits: each.edits }, each.signal);
+    // The reads of a child process or an add-on are not observed, so any source may be one.
+    each.read.add([...findUnder(root, sourceName).files, ...packageFilesOf(root)]);
+    each.read.add(environmentFiles().map((path) => resolve(context.cwd, path)));
+    const { exitCode, output } = await ended;
+    next = canStartEarly && !context.signal.aborted ? new RunProcess(onUse) : undefined;
     if (exitCode === null || output === '') return resultOf(crashOf(command), command, each);
     const end = (): never => {
       context.progress.write(output);
       return exitProcess(exitCode);
     };
-    return { text: output, end, fileUse, mayHaveSkipped };
+    return { text: output, end };
   };
   try {
     return await watchCommand({ ...command, run }, context);
   } finally {
     await next?.stop();
   }
+}
+
+/** An adapter may consist of any source of the project, and of the programs that its command names. */
+function adapterFiles(words: readonly string[], cwd: string): string[] {
+  const root = projectRoot(cwd);
+  const named = words.flatMap((word) => word.split(/[\s'"=:]+/)).map((word) => resolve(cwd, word));
+  const programs = named.flatMap((path) => {
+    if (!isFile(path)) return path.startsWith(root) ? findUnder(path, compiledName).files : [];
+    const isExecutable = (statSync(path).mode & 0o111) !== 0;
+    return isExecutable || compiledName.test(path) || sourceName.test(path) ? path : [];
+  });
+  const { files, folders } = findUnder(root, sourceName);
+  return [...programs, ...files, ...folders];
 }
 
 const crashOf = ({ name }: CodeCommand): Outcome =>
@@ -91,13 +100,7 @@ const crashOf = ({ name }: CodeCommand): Outcome =>
 async function runWhenOrdered(command: CodeCommand, context: WatchContext): Promise<Outcome> {
   const link = watcherLink!;
   const { signal } = context;
-  const inputs = inputListener(
-    (paths) => link.send({ paths }),
-    (imports) => link.send({ imports }),
-  );
   const releaseParser = keepParser();
-  const takeReads = collectReads();
-  let startMs = Infinity;
   try {
     command.prepare?.();
     await warmUpLoader();
@@ -105,14 +108,11 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
     await withWatchdog(async () => {}, { timeoutMs: timerMsMax, activities: [] });
     if (!signal.aborted) await Promise.race([link.order, once(signal, 'abort')]);
     signal.throwIfAborted();
-    startMs = Date.now();
-    notePreloads(inputs, context.cwd);
     const order = await link.order;
     // The run itself reports a file that cannot be read.
     void Promise.allSettled(order.edits.filter(isTypeScript).map(prepareCoverage));
-    return await command.run({ ...context, inputs, passSeries: order.series });
+    return await command.run({ ...context, isWatched: true });
   } finally {
-    link.send({ fileUse: takeReads(startMs) });
     await releaseParser();
   }
 }
@@ -120,10 +120,4 @@ async function runWhenOrdered(command: CodeCommand, context: WatchContext): Prom
 /** This thread has the parser already. With the blocks in the cache, no worker needs to load it. */
 async function prepareCoverage(path: string): Promise<void> {
   await cachedBlocks(readText(path), extname(path));
-}
-
-function notePreloads(inputs: InputListener, cwd: string): void {
-  inputs.files(environmentFiles().map((path) => resolve(cwd, path)));
-  if (preloadedModules().length > 0) noteUnknownSettings(cwd);
-  for (const path of preloadedFiles(cwd).filter(isProjectFile)) noteSettings(inputs, path);
 }

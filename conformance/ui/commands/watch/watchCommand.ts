@@ -9,7 +9,6 @@
 import { relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import type { FileUse } from '../../../base/userCode/observedReads.ts';
 import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
@@ -30,13 +29,11 @@ export interface WatchedRun extends WatchContext {
   readonly edits: readonly string[];
   /** Takes the files and folders that the run is going to read. */
   readonly watch: (paths: readonly string[]) => void;
+  readonly read: ReadFiles;
 }
 
 export interface RunResult {
   readonly text: string;
-  readonly fileUse?: FileUse | undefined;
-  /** Whether it may have left out checks that had passed before. */
-  readonly mayHaveSkipped?: boolean;
   /** Makes it the result of the whole command. */
   readonly end: () => Outcome;
 }
@@ -54,9 +51,10 @@ export interface WatchedCommand {
 }
 
 const idleLine = 'watching for changes; press Ctrl-C to stop\n\n';
-const sourceName = /\.(?:[cm]?[jt]sx?|tla|cfg)$/;
 /** A child process may rewrite a file in every run, which must still get a result. */
 const unsettledRunsMax = 5;
+/** Whoever changes that file in this pause after a run is not the run. */
+const unsettledPauseMs = 1_000;
 const overdueMarginMs = 2_000;
 const pollMsMin = 40;
 /** Polling takes at most this part of the time, however many files there are. */
@@ -73,12 +71,14 @@ export async function watchCommand(
   if (json || reporter.some(({ kind }) => kind !== 'text'))
     throw new UsageError('flags', '--watch prints text only', 'Remove --json and --reporter.');
   const watched = new WatchedFiles();
-  const read = new ReadFiles();
+  const read = new ReadFiles(watched);
   let edits: string[] = [];
-  let unsettledRuns = 0;
+  /** For how many runs in a row each file has changed during the run, and only then. */
+  let streaks = new Map<string, number>();
   let lastRunMs = Infinity;
   for (let isFirst = true; ; isFirst = false) {
     watched.beginReading();
+    read.beginRun();
     const edited = new AbortController();
     const stop = (): void => edited.abort();
     context.signal.addEventListener('abort', stop);
@@ -98,13 +98,14 @@ export async function watchCommand(
       if (!edited.signal.aborted) context.print(text);
     };
     const watch = (paths: readonly string[]): void => watched.add(paths);
-    const result = await command.run({ ...context, signal: edited.signal, print, edits, watch });
+    const { signal } = edited;
+    const result = await command.run({ ...context, signal, print, edits, watch, read });
     watched.endReading();
     isRunning = false;
     if (!edited.signal.aborted || readEdits.length > 0) lastRunMs = performance.now() - startMs;
-    const unsettled = read.endRun(withoutSources(result, watched), result.mayHaveSkipped === true);
-    unsettledRuns = unsettled.length === 0 ? 0 : unsettledRuns + 1;
-    if (unsettledRuns < unsettledRunsMax) readEdits.push(...unsettled);
+    const unsettled = read.endRun();
+    streaks = new Map(unsettled.map((path) => [path, (streaks.get(path) ?? 0) + 1]));
+    readEdits.push(...unsettled.filter((path) => streaks.get(path)! < unsettledRunsMax));
     if (readEdits.length + watched.changed.size > 0 || watched.paths.length === 0) stop();
     // Nothing that the user could edit would correct the command line.
     if (watched.paths.length === 0 && !context.signal.aborted) return result.end();
@@ -114,18 +115,14 @@ export async function watchCommand(
     await changed;
     context.signal.removeEventListener('abort', stop);
     if (context.signal.aborted) return stoppedWatching(command);
+    if (readEdits.some((path) => streaks.has(path))) await sleep(unsettledPauseMs);
     do await sleep(quietMs);
     while (watched.scan());
-    edits = [...new Set([...watched.changed, ...readEdits, ...read.scan()])];
+    const idleEdits = read.scan();
+    for (const path of idleEdits) streaks.delete(path);
+    edits = [...new Set([...watched.changed, ...readEdits, ...idleEdits])];
     context.print(terminalText(`${pathsText(edits, context.cwd)} changed; running again\n`));
   }
-}
-
-/** Those are watched by their content, and also during a run. */
-function withoutSources({ fileUse }: RunResult, { paths }: WatchedFiles): FileUse {
-  const { reads = [], written = [] } = fileUse ?? {};
-  const sources = new Set(paths.filter((path) => sourceName.test(path)));
-  return { reads: reads.filter(([path]) => !sources.has(path)), written };
 }
 
 async function pollUntil(hasChanged: () => boolean, signal: AbortSignal): Promise<void> {

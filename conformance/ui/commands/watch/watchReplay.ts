@@ -20,6 +20,7 @@ export async function watchReplay(
     {
       name: 'replay',
       subject: words[0] ?? 'the replay',
+      place: words[0] ?? '.',
       flags,
       // The search for consequences would delay a failure by seconds.
       run: (each) => runReplay(words, { ...flags, consequences: false }, each),

@@ -1,4 +1,4 @@
-/** Implements `bisim verify --watch`. After the first run, only the checks that an edit affects run. */
+/** Implements `bisim verify --watch`. */
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { prestartTaskWorkers } from '../../../suites/verify/pool.ts';
@@ -17,9 +17,10 @@ export async function watchVerify(flags: VerifyFlags, context: WatchContext): Pr
     {
       name: 'verify',
       subject: 'the project',
+      place: flags.config ?? '.',
       flags,
       // The search for consequences would delay a failure by seconds.
-      run: (each) => runVerify({ ...flags, consequences: false, changed: true }, each),
+      run: (each) => runVerify({ ...flags, consequences: false }, each),
       prepare: prestartTaskWorkers,
     },
     context,

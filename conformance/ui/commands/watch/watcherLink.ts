@@ -1,30 +1,22 @@
 /** The connection of a `RunProcess` to the watcher that has started it. */
 import { once } from 'node:events';
-import type { FileUse } from '../../../base/userCode/observedReads.ts';
 
 export const runVariable = 'BISIM_WATCHED_RUN';
 
 export interface RunOrder {
-  /** Runs of one series differ only in specs and imported sources, so a pass may stand for later ones. */
-  readonly series: string;
   /** The paths that have changed since the previous run. */
   readonly edits: readonly string[];
 }
-
-export type RunMessage =
-  | { readonly paths: readonly string[] }
-  | { readonly imports: readonly string[] }
-  | { readonly fileUse: FileUse }
-  | { readonly output: string };
 
 class WatcherLink {
   /** Stands for the watcher's stdout. The watcher prints the text unless an edit has outdated it. */
   readonly output: { readonly isTTY: boolean; write(text: string): void };
   readonly order: Promise<RunOrder>;
-  readonly #send = process.send!.bind(process);
 
   constructor() {
-    this.output = { isTTY: process.stdout.isTTY, write: (output) => this.send({ output }) };
+    const send = process.send!.bind(process);
+    // The callback takes the error of a watcher that has gone.
+    this.output = { isTTY: process.stdout.isTTY, write: (text) => send(text, () => undefined) };
     // The user's code must find the process as it would without --watch.
     Reflect.deleteProperty(process.env, runVariable);
     delete process.send;
@@ -35,11 +27,6 @@ class WatcherLink {
       process.channel?.unref();
       return order as RunOrder;
     });
-  }
-
-  send(message: RunMessage): void {
-    // The callback takes the error of a watcher that has gone.
-    this.#send(message, () => undefined);
   }
 }
 

@@ -69,6 +69,14 @@ describe.skipIf(!hasJava)('a file that is written during a run', () => {
     ['verify --baseline', 'specs/Register.tla', `${breakFile} pause(); save(text);`],
   ])('keeps %s from passing: %s, %s', full, expectInconclusive);
 
+  it('stops replay if it is the binding, during its import', async () => {
+    const edit = `import { appendFileSync } from 'node:fs';
+      appendFileSync('test/register.ts', '// edited');`;
+    const project = createProject({ 'test/register.ts': `${edit}\n${binding}` }, sharedCache);
+    const { message } = await run<{ message: string }>(project, replay);
+    expect(message).toMatch(/register.ts changed while it was loaded$/);
+  });
+
   it('is harmless if verify itself records a count', async () => {
     const model = { ...toyModel, tours: false, expect: { ...toyModel.expect, distinct: 1 } };
     const project = createProject({ 'specs/models.json': { models: [model] } }, sharedCache);
@@ -86,7 +94,7 @@ describe.skipIf(!hasJava)('the verdict of a code mutant', () => {
     const project = createProject({
       'src/register.ts': toyFiles['src/register.ts'].replace(
         "call(s, c, 'open')",
-        "(process.env.COPY ? structuredClone(call(s, c, 'open')) : call(s, c, 'open'))",
+        "(process.env['copy'.toUpperCase()] ? structuredClone(call(s, c, 'open')) : call(s, c, 'open'))",
       ),
     });
     const cachedOfRun = async (environment = {}): Promise<boolean[]> => {
@@ -96,6 +104,15 @@ describe.skipIf(!hasJava)('the verdict of a code mutant', () => {
     expect(await cachedOfRun()).toEqual([false]);
     expect(await cachedOfRun()).toEqual([true]);
     expect(await cachedOfRun({ COPY: '1' })).toEqual([false]);
+  });
+
+  it('is not reused after a change of a variable that the binding names', full, async () => {
+    const project = createProject({ 'test/register.ts': `void process.env.LAX;\n${binding}` });
+    await run(project, `${mutate} --code`);
+    const cachedOfRun = async (environment: NodeJS.ProcessEnv): Promise<boolean> =>
+      (await run<MutateReport>(project, `${mutate} --code`, environment)).mutants[0]!.cached;
+    expect(await cachedOfRun({ UNNAMED: '1' })).toBe(true);
+    expect(await cachedOfRun({ LAX: '1' })).toBe(false);
   });
 
   it('is not cached if the code can load files without an import', full, async () => {

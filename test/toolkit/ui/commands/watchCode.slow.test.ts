@@ -283,13 +283,52 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     expect((await watcher.result()).verdict).toBe('ok');
   });
 
-  it('reports its checks before its mutants, and runs none that an edit leaves alone', async () => {
-    const project = createProject({ 'specs/Notes.tla': '---- MODULE Notes ----\n\n====\n' });
-    const watcher = startWatching(project, commands.verify);
+  it('reports its checks before its mutants', async () => {
+    const watcher = startWatching(createProject(), commands.verify);
     expect((await watcher.result()).stderr).toMatch(/So far: every check has passed[^]*killed/);
-    project.write({ 'specs/Notes.tla': '---- MODULE Notes ----\n====\n' });
-    expect((await watcher.result()).stdout).toContain('unchanged');
   });
+
+  it('leaves out an unchanged check only with --changed', { tags: 'full' }, async () => {
+    const project = createProject({ 'scripts/other.js': '' });
+    const watchers = [[], ['--changed']].map((flags) =>
+      startWatching(project, [...commands.verify, ...flags]),
+    );
+    await Promise.all(watchers.map((each) => each.result()));
+    project.write({ 'scripts/other.js': '// edited' });
+    expect((await watchers[0]!.result()).stdout).not.toContain('unchanged');
+    expect((await watchers[1]!.result()).stdout).toContain('unchanged');
+  });
+
+  it('sees the reads of a preloaded module, and leaves NODE_OPTIONS alone', async () => {
+    const options = '--require ./preload.cjs';
+    const project = createProject({
+      'preload.cjs': "globalThis.read = require('node:fs').readFileSync;",
+      'prefix.txt': '',
+      'src/helper.ts': prefixed(
+        `globalThis.read('prefix.txt') + process.env.NODE_OPTIONS.replace('${options}', '')`,
+      ),
+    });
+    const watcher = startWatching(project, commands.replay, { NODE_OPTIONS: options });
+    expect((await watcher.result()).verdict).toBe('ok');
+    project.write({ 'prefix.txt': '!' });
+    expect((await watcher.result()).verdict).toBe('FAILED');
+  });
+
+  it(
+    'has a result, with a note, if a child rewrites what the code reads',
+    { tags: 'full' },
+    async () => {
+      const append = `child.execFileSync(process.execPath, ['-e', "fs.appendFileSync('runs.txt', '.')"])`;
+      const project = createProject({
+        'runs.txt': '',
+        'src/helper.ts': `import * as child from 'node:child_process';
+        ${prefixed(`(fs.readFileSync('runs.txt'), ${append})`)}`,
+      });
+      const { verdict, stdout } = await startWatching(project, commands.replay).result();
+      expect(verdict).toBe('ok');
+      expect(stdout).toContain('note: runs.txt changed after this run had read it');
+    },
+  );
 
   it.for([
     [['verify', '--baseline'], 'cannot be combined'],
