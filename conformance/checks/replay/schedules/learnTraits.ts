@@ -1,4 +1,5 @@
 /** Adds to the policy what a run shows about the code: traits, restarts and variables in memory. */
+import { groupBy } from '../../../base/collections/groupBy.ts';
 import type { ScheduledCall } from './callControl.ts';
 import { requestsIn, type CallRunner } from './callRunner.ts';
 import type { SchedulePolicy } from './policy.ts';
@@ -48,9 +49,10 @@ export function watchReplacements<S>(policy: SchedulePolicy<S>, runner: CallRunn
 }
 
 export function noteStoreCalls<S>(policy: SchedulePolicy<S>, { events }: CallRunner<S>): void {
-  for (const event of events)
-    for (const { site } of requestsIn([event]))
-      policy.replacements.noteStoreCall(policy.actionOf(event.call.label), site);
+  for (const [{ label }, own] of groupBy(events, ({ call }) => call)) {
+    const sites = requestsIn(own).map(({ site }) => site);
+    if (sites.length > 0) policy.replacements.noteStoreCalls(policy.actionOf(label), sites);
+  }
 }
 
 /** Notes the I/O that a finished run has met, and which of `calls` have left a timer behind. */

@@ -8,7 +8,7 @@
  *
  * A restart is left out of all races. But the code under test may be written in that file too, and
  * may replace a cache or a connection. Where the stacks allow that reading, the action is raced with
- * a doubt (`doubts.ts`).
+ * a doubt (`doubts.ts`). So is one that makes several store calls, between which it could lose an update.
  */
 import { types } from 'node:util';
 import {
@@ -36,23 +36,29 @@ export class Replacements {
   readonly #storeCallers = new Set<string>();
   /** The actions that call a store from any file. */
   readonly #storeUsers = new Set<string>();
+  /** Those that do so more than once in a call. */
+  readonly #repeatedStoreUsers = new Set<string>();
 
   constructor(private readonly binding: { readonly actions: Readonly<Record<string, unknown>> }) {}
 
   /** Undefined if the action replaces nothing. */
   readingOf(action: string): 'restart' | 'restart or code' | undefined {
     if (!this.#actions.has(action)) return undefined;
+    if (this.#repeatedStoreUsers.has(action)) return 'restart or code';
     const isCodeElsewhere = this.#storeUsers.size > 0 && this.#storeCallers.size === 0;
     if (isCodeElsewhere && !this.#storeUsers.has(action)) return 'restart';
     const isOnlyReplacing = !this.#indirectActions.has(action) && !this.#storeCallers.has(action);
     return isOnlyReplacing ? 'restart' : 'restart or code';
   }
 
-  noteStoreCall(action: string, site: CallSite): void {
+  /** `sites` are those of all store calls in one call of the action. */
+  noteStoreCalls(action: string, sites: readonly CallSite[]): void {
     // Reading a stack is slow, and most bindings replace nothing.
     if (this.#actions.size === 0) return;
     this.#storeUsers.add(action);
-    if (this.isBindingFile(placesOf(site)[0]?.file)) this.#storeCallers.add(action);
+    if (sites.length > 1) this.#repeatedStoreUsers.add(action);
+    if (sites.some((site) => this.isBindingFile(placesOf(site)[0]?.file)))
+      this.#storeCallers.add(action);
   }
 
   /** A binding may be a plain object, which only the module that exports it gives away. */

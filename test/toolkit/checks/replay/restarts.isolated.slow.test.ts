@@ -98,6 +98,13 @@ describe.each<[string, Action]>([
     'a function beside other uses of the instance',
     async (system) => system.client && compact(system),
   ],
+  [
+    'an action that has awaited several store calls of another file',
+    async (system) => {
+      await rewrite(system.store);
+      system.client = new Client(system.store);
+    },
+  ],
   ['an action that calls the store itself', losesUpdate],
   ['a function that the action calls', (system) => reconnect(system)],
 ])('a replacement in %s', (_, action) => {
@@ -136,12 +143,10 @@ it('runs an action alone that only replaces the instance', async () => {
   expect(gaps).toContainEqual(expect.objectContaining({ id: 'calls-not-overlapped' }));
 });
 
-it('runs an action alone that replaces the instance after another file has used the store', async () => {
-  const add = compileFunction('return store.add()', ['store'], { filename: 'service.js' });
+it('runs an action alone that replaces the instance after another file has made one store call', async () => {
+  const load = compileFunction('return store.get()', ['store'], { filename: 'service.js' });
   const { gaps } = await check(async (system) => {
-    await add(system.store)
-      .then(() => add(system.store))
-      .then(() => add(system.store));
+    await load(system.store).then(String).then(Number);
     system.client = new Client(system.store);
   });
   expect(gaps).toContainEqual(expect.objectContaining({ id: 'calls-not-overlapped' }));
