@@ -9,7 +9,6 @@ import type { LoadedCode } from './confinement/loadedCode.ts';
 import { textQuery, textRows, type Query } from './connection.ts';
 import { isAdapterError, messageOf, toAdapterError, usageError } from './errors.ts';
 import { commitFunctionSql } from './implicitCommit.ts';
-import { KeptRoles } from './keptRoles.ts';
 import type { PoolOptions, ScratchDatabaseOptions, ScratchPool } from './options.ts';
 import { connectionGuard, type Migration } from './ownConnections.ts';
 import { openPglite } from './pglite.ts';
@@ -43,7 +42,6 @@ export class Database {
     private readonly tables: Tables,
     private readonly ignore: readonly string[],
     readonly childTarget: ChildTarget | undefined,
-    private readonly keptRoles: readonly string[],
   ) {}
 
   static async open(
@@ -59,19 +57,15 @@ export class Database {
       const target = url &&
         rules &&
         check && { address: scratchAddress(url, rules.database), facts: rules.facts, check };
-      const kept = rules && new KeptRoles(rules.facts);
-      const rewrite = (text: string): string => kept?.withoutChanges(text) ?? text;
-      const refusal = typeof schema === 'string' ? check?.refusalOf(rewrite(schema)) : undefined;
-      if (refusal !== undefined) throw refusal(source);
       // A text is refused before any of it runs.
-      kept?.checkPowers(source);
+      const refusal = typeof schema === 'string' ? check?.refusalOf(schema) : undefined;
+      if (refusal !== undefined) throw refusal(source);
       const markRoles = async (): Promise<void> => rules?.markCreatedRoles(backend.monitor.query);
-      await migrate(backend, { check, code, target }, schema, nowMs, markRoles, rewrite);
+      await migrate(backend, { check, code, target }, schema, nowMs, markRoles);
       await markRoles();
-      kept?.checkPowers(source);
       const tables = await Tables.open(backend.monitor.query, getSeed);
       checkIgnored(tables, ignore);
-      return new Database(backend, check, tables, ignore, target, kept?.names ?? []);
+      return new Database(backend, check, tables, ignore, target);
     } catch (error) {
       await backend.close().catch(() => undefined);
       throw error;
@@ -82,11 +76,6 @@ export class Database {
   async lend(host: StoreHost, onStop: () => void): Promise<Loan> {
     await this.#vacated;
     await this.tables.reset(this.backend.monitor.query);
-    if (this.keptRoles.length > 0)
-      host.noteGap({
-        id: 'kept-role',
-        text: `the schema's changes of these roles were skipped, since they may be in real use, so the code may have had other rights or settings: ${this.keptRoles.join(', ')}`,
-      });
     const sessions = this.backend.createSessions(host);
     return new Loan(host, this.check, sessions, this.tables, this.ignore, () => {
       this.#vacated = sessions.stop();
@@ -178,7 +167,6 @@ async function migrate(
   schema: DatabaseSettings['schema'],
   nowMs: number,
   markRoles: () => Promise<void>,
-  rewrite: PoolTarget['rewrite'],
 ): Promise<void> {
   const ignore = (): void => undefined;
   let fail: StoreHost['fail'] = ignore;
@@ -204,7 +192,6 @@ async function migrate(
   const target: PoolTarget = {
     host,
     check: migration.check,
-    rewrite,
     async execute(session, config, storeCall) {
       const result = await sessions.execute(session, config, storeCall);
       // Another thread may be about to run the same schema.

@@ -19,8 +19,6 @@ export interface PoolTarget {
   readonly host: StoreHost;
   /** Absent on PGlite, which has nothing else to change. */
   readonly check: StatementCheck | undefined;
-  /** Changes the text of a query before it is checked. */
-  readonly rewrite?: ((text: string) => string) | undefined;
   execute(session: Session, config: pg.QueryConfig, storeCall: StoreCall): Promise<unknown>;
   end(session: Session): Promise<void>;
   dump(listedBy: 'name'): Promise<StoreDump>;
@@ -38,7 +36,7 @@ const BasePool = pg.Pool as unknown as new (config: object) => EventEmitter & {
 };
 
 /** Accepts each form of the arguments of `query`. */
-function toRequest({ host, rewrite }: PoolTarget, [first, ...rest]: readonly unknown[]): Request {
+function toRequest({ host }: PoolTarget, [first, ...rest]: readonly unknown[]): Request {
   if (first === null || first === undefined)
     throw new TypeError('Client was passed a null or undefined query');
   const request: Request = typeof first === 'string' ? { text: first } : first;
@@ -56,7 +54,7 @@ function toRequest({ host, rewrite }: PoolTarget, [first, ...rest]: readonly unk
   const { text } = request;
   return {
     ...request,
-    text: rewrite && typeof text === 'string' ? rewrite(text) : text,
+    text,
     values: values ?? request.values,
     callback: callback ?? request.callback,
   } as Request;

@@ -12,10 +12,6 @@ export interface Role {
   readonly canLogIn: boolean;
   /** Something outside the scratch databases may depend on it. */
   readonly isInUse: boolean;
-  /** It counts as in use only for its powers, and has no comment. See `keptRoles.ts`. */
-  readonly mayBeLeftOver: boolean;
-  /** Those that count as powers, such as `replication`. */
-  readonly attributes: readonly string[];
   /** Whether it owns, or was granted rights on, a database, a tablespace or a parameter. */
   readonly ownsShared: boolean;
   readonly hasSharedRights: boolean;
@@ -49,9 +45,6 @@ const factsSql = `WITH others AS (SELECT oid FROM pg_database WHERE datname !~ '
       OR classid = 'pg_database'::regclass AND objid IN (TABLE others)))
   SELECT current_database(), session_user, json_agg(json_build_object('oid', r.oid, 'name', rolname, 'canLogIn', rolcanlogin,
     'isInUse', is_needed OR has_foreign_powers,
-    'mayBeLeftOver', has_foreign_powers AND NOT is_needed AND rolname !~ '^pg_' AND ${commentSql} = '',
-    'attributes', ARRAY(SELECT name FROM unnest('{replication,createdb,createrole,bypassrls}'::text[]) name
-      WHERE (to_json(r) ->> ('rol' || name))::bool),
     'ownsShared', (r.oid, true, 'o'::"char") IN (TABLE uses), 'hasSharedRights', (r.oid, true, 'a'::"char") IN (TABLE uses),
     'memberOf', ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)))
   FROM pg_roles r, LATERAL (SELECT

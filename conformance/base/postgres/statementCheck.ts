@@ -28,7 +28,7 @@ interface Routine {
 const shownLengthMax = 100;
 const acceptedTextsMax = 1_000;
 /** In PL/pgSQL, a statement also begins after one of these. */
-export const openers: readonly string[] = ['declare', 'begin', 'then', 'else', 'loop'];
+const openers: readonly string[] = ['declare', 'begin', 'then', 'else', 'loop'];
 /** These mention a function without calling it. */
 const mention = /^(grant|revoke|comment|drop|alter (function|procedure|routine)) /;
 

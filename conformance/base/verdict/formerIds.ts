@@ -123,6 +123,7 @@ const removedIds: Readonly<Record<string, string>> = {
   'nothing-to-mutate': isAnError,
   'no-tours': isAnError,
   'code-without-binding': isAnError,
+  'kept-role': isAnError,
   'overridden-constant':
     "the cfg's value is now checked, unless a recorded spec has `runConstants`",
   'equivalent-mutant': 'such mutants are now only counted',

@@ -74,17 +74,6 @@ export const storeGaps = {
       'under `Limit` after a race or a fault. Two behaviours at once, and a stale read while ' +
       'calls overlap, are tried only as far as the steps allow.',
   },
-  'kept-role': {
-    class: 'fact',
-    meaning: 'The schema changes a role that may be in real use, so the role was left as it is.',
-    why: 'The code may have run with other rights or settings than the schema gives it.',
-    next: 'If an earlier run has left the role behind, remove it once with DROP ROLE. Otherwise, accept this gap in `gaps.accept` of bisim.config.ts.',
-    details:
-      "Bisim records in a role's comment that `schema` created it. If a role with a predefined " +
-      'role, an attribute such as `CREATEDB` or a login as a member has no comment, and ' +
-      '`schema` would create it with the same powers, Bisim skips the statements that drop, ' +
-      'create or alter it.',
-  },
   'unguarded-connection': {
     class: 'blocking',
     meaning:

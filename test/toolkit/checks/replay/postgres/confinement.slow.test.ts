@@ -180,34 +180,17 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
       'old_guest',
       'DROP ROLE IF EXISTS old_door, old_guest; CREATE ROLE old_guest; CREATE USER old_door IN ROLE old_guest',
     ],
-  ])('keeps the role %s, which version 0.4.0 may have left behind', async (name, text) => {
+  ])('refuses to replace the role %s, which has powers but no mark', async (name, text) => {
     await server().query(`${text}; ALTER ROLE ${name} PASSWORD 'real'`);
     const read = (): Promise<unknown> =>
       server().query(`SELECT * FROM pg_authid WHERE rolname = '${name}'`);
     const before = await read();
-    for (const schema of [text, (pool: pg.Pool) => pool.query(text)]) {
-      const gap = await inInstance(scratchDatabase({ url, schema }), (_pool, _runtime, subject) =>
-        Promise.resolve(subject.storeUse!.gaps.get('kept-role')?.text),
-      );
-      expect(gap).toContain(name);
-    }
+    for (const schema of [text, (pool: pg.Pool) => pool.query(text)])
+      await expect(
+        inInstance(scratchDatabase({ url, schema }), (pool) => pool.dump()),
+      ).rejects.toMatchObject({ next: expect.stringContaining('drop it yourself') });
     expect(await read()).toEqual(before);
   });
-
-  it.each([
-    ['reports', 'pg_read_all_data'],
-    ['standby', 'replication'],
-  ])(
-    'neither keeps nor replaces %s, to which the schema does not give %s',
-    { tags: 'full' },
-    async (name, power) => {
-      const text = `DROP ROLE IF EXISTS ${name}; CREATE USER ${name}`;
-      for (const schema of [text, (pool: pg.Pool) => pool.query(text)])
-        expect(
-          await refusalOf(inInstance(scratchDatabase({ url, schema }), (p) => p.dump())),
-        ).toContain(power);
-    },
-  );
 
   it('names the line of a schema', async () => {
     const schema = `${cellsSchema};\nALTER DATABASE shop RESET ALL`;
