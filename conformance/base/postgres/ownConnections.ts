@@ -4,11 +4,11 @@
  *
  * A use is attributed by its asynchronous context, so a binding without a scratch database is not affected:
  *
- * - An instance and `close` may not even connect.
+ * - An instance may not even connect.
  * - `schema` may use the scratch database, since it is not scheduled anyway, and may read others.
- * - An import, and the work that it began, may read. A write is stopped, and gets no answer, because a
- *   rejection might end the process.
- * - The calls of an external store may do anything, and open their database to the background work.
+ * - An import, the work that it began, and `close` may read. A write in the background gets no answer,
+ *   because a rejection might end the process.
+ * - The calls of an external store may do anything, and open their database to the background work and `close`.
  * - During a job's run, work without any of these contexts counts as that of an import.
  *
  * Invariant: The guard is installed before Bisim imports the code, and stays.
@@ -20,12 +20,13 @@ import {
   isExternalWork,
   trackExternalWork,
 } from '../runtime/externalWork.ts';
+import { interceptChildren, type ChildRequest, type Start } from '../runtime/interceptChildren.ts';
 import { currentHost, sharedStores, thread, type StoreHost } from '../runtime/storeHost.ts';
+import { isClosing } from '../runtime/storeScopes.ts';
 import type { ChildRights, ChildTarget } from './confinement/childPlan.ts';
-import { collectReports, interceptChildren, type Parent } from './confinement/children.ts';
+import { collectReports, confineChild, type Parent } from './confinement/children.ts';
 import { LoadedCode } from './confinement/loadedCode.ts';
 import { interceptAddOns } from './confinement/nativeClients.ts';
-import { isEvidentWrite } from './confinement/readOnlySql.ts';
 import { interceptSockets } from './confinement/sockets.ts';
 import { allowOnlyReads, allowScratch, connectionRefusal, targetText } from './confinement/use.ts';
 import type { Address, Answer, Interceptor, Stop, Stopper, Use } from './confinement/use.ts';
@@ -55,10 +56,7 @@ const schemaAdvice = 'Give the migrations the pool that `schema` receives, in pl
 
 /** Whether no code of the user has begun the running work. `imports` marks the work of that code's imports. */
 export const isToolkitWork = (imports: AsyncLocalStorage<object>): boolean =>
-  !imports.getStore() &&
-  !currentHost() &&
-  !thread.closings?.getStore() &&
-  !isBegunByExternalStore();
+  !imports.getStore() && !currentHost() && !isClosing() && !isBegunByExternalStore();
 
 const noAnswer = (): Stop => ({ refusal: new Promise(() => undefined) });
 
@@ -66,16 +64,15 @@ const stopperOf =
   (owner: Owner, { site }: Use): Stopper =>
   (refusal) => ({ refusal: refuse(owner, refusal, site) });
 
-const stop = (owner: Owner, use: Use): Stop =>
-  stopperOf(owner, use)(connectionRefusal(use, codeAdvice));
-
 /** A host has many names, so this goes by the port, with which the path of a Unix socket ends. */
 const keyOf = ({ host = '', port, database = '' }: Address): string =>
   `${database}:${port ?? /\d*$/.exec(host)![0]}`;
 
-function escapeError(use: Use): Error {
-  const outcome = 'it came before `database.pool`, so it was not stopped';
-  return connectionRefusal(use, codeAdvice, outcome)(callerLine(undefined, use.site));
+/** The database that a statement or a command line drops, if it does nothing else. */
+function droppedBy(text: string): string | undefined {
+  return /^\s*(?:drop database(?: if exists)?|\S*dropdb(?: [^;&|]*)?) "?([\w.-]+)"?(?: (?:with )?\(force\))?;?\s*$/i.exec(
+    text,
+  )?.[1];
 }
 
 /** The timers of modules get a hook of their own, because a search soon exhausts the budget of one. */
@@ -107,14 +104,8 @@ export class ConnectionGuard {
   /** The number of imports that are under way, or have a scratch database. */
   #trackedImports = 0;
   readonly #tenants = new WeakMap<StoreHost, Tenant>();
-  /** The first use by an instance that had not asked for a scratch database by then. */
-  readonly #earlyUses = new WeakMap<StoreHost, Error>();
-  /** The children that an instance has started by then. They are no gap unless it does ask. */
-  readonly #earlyChildren = new WeakMap<StoreHost, readonly string[]>();
   readonly #codeByJob = new WeakMap<object, LoadedCode>();
   readonly #codeByParent = new WeakMap<Parent, LoadedCode>();
-  /** The code whose run has opened a database. */
-  #running: LoadedCode | undefined;
   /** What external stores have used. A client sends queued statements in any context. */
   readonly #externalDatabases = new Set<string>();
   readonly #externalSockets = new WeakSet<object>();
@@ -125,7 +116,7 @@ export class ConnectionGuard {
   constructor() {
     interceptAddOns(this.#intercept, (name) => this.#addOns.add(`the native add-on ${name}`));
     interceptSockets(this.#intercept);
-    interceptChildren(() => this.#findParent());
+    interceptChildren((request, start) => this.#launch(request, start));
   }
 
   /** Adds the watchers that are too costly for other code. Call this once a scratch database is in sight. */
@@ -171,19 +162,16 @@ export class ConnectionGuard {
     return code;
   }
 
-  /** Stops the connections of an instance, for good. Throws if the run has already used one. */
+  /** Stops the connections of an instance, for good. Throws if the run has already had a refusal. */
   guardInstance(host: StoreHost, code: LoadedCode): void {
     code.addInstance(host);
+    // The job may have loaded another module since.
+    if (thread.job !== undefined) this.#codeByJob.set(thread.job, code);
     for (const addOn of this.#addOns) code.noteUnguarded(addOn);
-    for (const child of this.#earlyChildren.get(host) ?? []) code.noteUnguarded(child);
     if (!this.#tenants.has(host)) this.#tenants.set(host, createTenant(host, code));
-    const error = this.#earlyUses.get(host) ?? code.escaped ?? code.error;
-    if (error !== undefined) {
-      host.fail(error);
-      throw error;
-    }
-    // Only a run that opens a database is ended by `endRun`.
-    this.#running = code;
+    if (code.error === undefined) return;
+    host.fail(code.error);
+    throw code.error;
   }
 
   /** Names the database for the children of a guarded instance. */
@@ -212,23 +200,21 @@ export class ConnectionGuard {
   /** Returns the first refusal, which may have come after the last instance. */
   endRun(code: LoadedCode): Error | undefined {
     collectReports((parent) => this.#codeByParent.get(parent) === code);
-    if (this.#running === code) this.#running = undefined;
     return code.endRun();
   }
 
-  #findParent(): Parent | undefined {
+  #launch(request: ChildRequest, start: Start): void {
     const tenant = this.#findTenant();
-    if (tenant === undefined) return undefined;
-    const host = this.#migrations.getStore() === undefined ? currentHost() : undefined;
-    const noteChild = (child: string): void => {
-      if (host === undefined || this.#tenants.has(host)) tenant.code.noteUnguarded(child);
-      else this.#earlyChildren.set(host, [...(this.#earlyChildren.get(host) ?? []), child]);
-    };
-    const parent: Parent = { ...tenant, noteChild };
-    this.#codeByParent.set(parent, tenant.code);
-    if (!tenant.code.isDeclared)
-      sharedStores.add({ close: () => this.#endUndeclared(tenant.code) });
-    return parent;
+    if (
+      tenant === undefined ||
+      this.#dropsExternalStore(request.args.join(' ').replace(/^\S*sh -c /, ''))
+    )
+      return void start();
+    const { code } = tenant;
+    const parent: Parent = { ...tenant, noteChild: (child) => code.noteUnguarded(child) };
+    this.#codeByParent.set(parent, code);
+    if (!code.isDeclared) sharedStores.add({ close: () => this.#endUndeclared(code) });
+    confineChild(parent, request, start);
   }
 
   /** If the sources only name `scratchDatabase`, no database reports that a child of their import was stopped. */
@@ -248,23 +234,22 @@ export class ConnectionGuard {
   /** Returns undefined if the instance may use any connection. */
   #tenantOf(host: StoreHost): Tenant | undefined {
     const known = this.#tenants.get(host);
-    if (known !== undefined || host.isServingActions) return known;
     // A starting instance is expected to ask for the scratch database of its code.
-    const code = this.#jobCode;
-    return code?.isDeclared === true ? createTenant(host, code) : undefined;
+    return known ?? (this.hasScratchDatabase ? createTenant(host, this.#jobCode!) : undefined);
   }
 
-  /** Returns undefined outside the `close` of a binding with a scratch database. */
-  #closingTenant(): Tenant | undefined {
-    const closing = thread.closings?.getStore();
-    const code = closing && this.#tenants.get(closing.latest)?.code;
-    return code && { code, fail: (error) => closing.fail(error), target: undefined };
-  }
-
-  /** The tenant, if any, that is responsible for work that no call of the binding has begun. */
+  /** The tenant, if any, that is responsible for `close`, and for work that no call of the binding has begun. */
   #backgroundTenant(): Tenant | undefined {
-    const code = this.#imports.getStore() ?? (thread.job && this.#running);
-    return code && { code, fail: (error) => code.fail(error), target: undefined };
+    const code = this.#imports.getStore() ?? this.#jobCode;
+    if (code?.isGuarded !== true) return undefined;
+    const owner = thread.closings?.getStore() ?? code;
+    return { code, fail: (error) => owner.fail(error), target: undefined };
+  }
+
+  /** `close` may drop the database of an external store, and must connect to another for that. */
+  #dropsExternalStore(text: string): boolean {
+    const name = isClosing() ? droppedBy(text) : undefined;
+    return [...this.#externalDatabases].some((key) => key.split(':')[0] === name);
   }
 
   #decide(use: Use): Answer {
@@ -280,7 +265,6 @@ export class ConnectionGuard {
       if (use.socket !== undefined) this.#externalSockets.add(use.socket);
       return undefined;
     }
-    if (this.#closingTenant() !== undefined) return this.#interceptClose(use);
     const tenant = this.#backgroundTenant();
     return tenant && this.#interceptBackground(tenant, use);
   }
@@ -289,17 +273,8 @@ export class ConnectionGuard {
     // The body of an external store's transaction runs in the instance.
     if (host.hasExternalStore && use.socket && this.#externalSockets.has(use.socket))
       return undefined;
-    if (this.#tenantOf(host) !== undefined) return stop(this.#tenants.get(host) ?? host, use);
-    if (!this.#earlyUses.has(host)) this.#earlyUses.set(host, escapeError(use));
-    return undefined;
-  }
-
-  #interceptClose(use: Use): Answer {
-    const closing = thread.closings!.getStore()!;
-    if (!closing.latest.hasExternalStore) return stop(closing, use);
-    // It may drop the database of its store, and must connect to another for that.
-    if (this.#externalDatabases.size > 0) return undefined;
-    return allowOnlyReads(use, codeAdvice, stopperOf(closing, use));
+    const tenant = this.#tenantOf(host);
+    return tenant && stopperOf(tenant, use)(connectionRefusal(use, codeAdvice));
   }
 
   #isOfExternalStore({ address, socket }: Use): boolean {
@@ -311,12 +286,9 @@ export class ConnectionGuard {
   #interceptBackground(tenant: Tenant, use: Use): Answer {
     const { code } = tenant;
     if (use.text === undefined || this.#isOfExternalStore(use)) return undefined;
+    if (this.#dropsExternalStore(use.text)) return undefined;
+    if (isClosing()) return allowOnlyReads(use, codeAdvice, stopperOf(tenant, use));
     const connection = `a connection${targetText({ database: use.address().database })}`;
-    if (!code.isGuarded) {
-      if (use.isOpaque === true || isEvidentWrite(use.text)) code.escaped ??= escapeError(use);
-      else code.noteUnguarded(`${connection} that an import used before \`scratchDatabase\``);
-      return undefined;
-    }
     // The code may act on what it has read.
     if (code.isServingActions) code.noteUnguarded(`${connection} outside the binding's calls`);
     const advice = code.isDeclared ? importAdvice : undeclaredAdvice;
@@ -334,13 +306,9 @@ export class ConnectionGuard {
       const tenant = this.#tenantOf(host);
       return tenant && { ...tenant, mayRead: false };
     }
-    if (isExternalWork()) return undefined;
-    const closing = this.#closingTenant();
-    // It may clean up after an external store.
-    if (closing !== undefined)
-      return this.#externalDatabases.size > 0 ? undefined : { ...closing, mayRead: false };
-    const tenant = isToolkitWork(this.#imports) ? undefined : this.#backgroundTenant();
-    return tenant?.code.isGuarded === true ? { ...tenant, mayRead: true } : undefined;
+    if (isExternalWork() || isToolkitWork(this.#imports)) return undefined;
+    const tenant = this.#backgroundTenant();
+    return tenant && { ...tenant, mayRead: true };
   }
 }
 

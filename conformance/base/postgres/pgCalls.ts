@@ -6,8 +6,8 @@
 import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
 import { Socket } from 'node:net';
+import { wrapMethod } from '../runtime/wrapMethod.ts';
 import type { Address, Interceptor } from './confinement/use.ts';
-import { wrapMethod } from './confinement/wrapMethod.ts';
 
 /** Marks the adapter's own clients and sockets, for every copy of this package. */
 export const adapterMark: symbol = Symbol.for('bisim.postgresAdapter');
@@ -45,46 +45,42 @@ function textOf(query: unknown): string {
 }
 
 function wrapConnecting(prototype: object, name: string, intercept: Interceptor): void {
-  wrapMethod<Internals>(prototype, name, (original) => {
-    return function (...args) {
-      const isOurs = adapterMark in (this.Client ?? this);
-      const text = name === 'query' ? textOf(args[0]) : undefined;
-      if (isOurs) return original.apply(this, args);
-      const use = { address: () => addressOf(this), text };
-      const refusal = intercept(use)?.refusal;
-      if (refusal === undefined) return original.apply(this, args);
-      const callback = args.at(-1);
-      if (typeof callback !== 'function') return refusal;
-      const release = (): void => undefined;
-      refusal.catch((error: unknown) => process.nextTick(callback, error, undefined, release));
-      return undefined;
-    };
+  wrapMethod<Internals>(prototype, name, (self, args, original) => {
+    const isOurs = adapterMark in (self.Client ?? self);
+    const text = name === 'query' ? textOf(args[0]) : undefined;
+    if (isOurs) return original(...args);
+    const use = { address: () => addressOf(self), text };
+    const refusal = intercept(use)?.refusal;
+    if (refusal === undefined) return original(...args);
+    const callback = args.at(-1);
+    if (typeof callback !== 'function') return refusal;
+    const release = (): void => undefined;
+    refusal.catch((error: unknown) => process.nextTick(callback, error, undefined, release));
+    return undefined;
   });
 }
 
 /** `query` calls this method at once, for every form of its arguments, even if it was bound earlier. */
 function wrapQueue(prototype: object, intercept: Interceptor): void {
-  wrapMethod<Internals>(prototype, '_pulseQueryQueue', (original) => {
-    return function () {
-      const queue = adapterMark in this ? [] : (this._queryQueue ?? this.queryQueue ?? []);
-      const latest = queue.at(-1);
-      if (latest === undefined) return original.call(this);
-      const socket = this.connection?.stream instanceof Socket ? this.connection.stream : undefined;
-      if (socket !== undefined) clientAddresses.set(socket, this);
-      const use = { address: () => this, text: textOf(latest), isOpaque: socket === undefined };
-      const refusal = intercept(use)?.refusal;
-      if (refusal !== undefined) {
-        queue.pop();
-        // A client that gets no answer is never released, and would keep the process alive.
-        socket?.unref();
-        refusal.catch((error: unknown) => {
-          socket?.ref();
-          latest.handleError(error, this.connection);
-        });
-      }
-      // This sends the first statement of the queue, if the connection is free.
-      return original.call(this);
-    };
+  wrapMethod<Internals>(prototype, '_pulseQueryQueue', (self, _, pulse) => {
+    const queue = adapterMark in self ? [] : (self._queryQueue ?? self.queryQueue ?? []);
+    const latest = queue.at(-1);
+    if (latest === undefined) return pulse();
+    const socket = self.connection?.stream instanceof Socket ? self.connection.stream : undefined;
+    if (socket !== undefined) clientAddresses.set(socket, self);
+    const way = socket === undefined ? { isOpaque: true, socket: self } : {};
+    const refusal = intercept({ address: () => self, text: textOf(latest), ...way })?.refusal;
+    if (refusal !== undefined) {
+      queue.pop();
+      // A client that gets no answer is never released, and would keep the process alive.
+      socket?.unref();
+      refusal.catch((error: unknown) => {
+        socket?.ref();
+        latest.handleError(error, self.connection);
+      });
+    }
+    // This sends the first statement of the queue, if the connection is free.
+    return pulse();
   });
 }
 
@@ -104,10 +100,8 @@ export function interceptPg(intercept: Interceptor): void {
   for (const module of Object.values(createRequire(import.meta.url).cache))
     if (typeof module?.exports === 'function') visit((module.exports as () => void).prototype);
   // The constructor of every emitter calls `init`, which reveals a copy that is bundled or loaded later.
-  wrapMethod(EventEmitter, 'init', (original) => {
-    return function (...args) {
-      visit(Object.getPrototypeOf(this));
-      return original.apply(this, args);
-    };
+  wrapMethod<object>(EventEmitter, 'init', (emitter, args, init) => {
+    visit(Object.getPrototypeOf(emitter));
+    return init(...args);
   });
 }

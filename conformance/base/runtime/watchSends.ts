@@ -2,12 +2,14 @@
  * Watches what this thread sends over TCP, TLS, HTTP/2, UDP and Unix sockets, whichever library does
  * so. A reply on a socket that the thread has accepted, and the standard streams, are not sends.
  */
+import type { ChildProcess } from 'node:child_process';
 import dgram from 'node:dgram';
 import http2 from 'node:http2';
 import { syncBuiltinESMExports } from 'node:module';
 import net, { type AddressInfo } from 'node:net';
 import { captureSite, type CallSite } from './callSites.ts';
 import { addressOf, transportOf, type SocketAddress } from './socketAddress.ts';
+import { wrapMethod } from './wrapMethod.ts';
 
 export interface Send extends SocketAddress {
   /** It only opens a connection. */
@@ -24,24 +26,20 @@ export interface SendWatcher {
   onListening(address: SocketAddress, server: NodeJS.EventEmitter): void;
 }
 
-type Method<This> = (this: This, ...args: unknown[]) => unknown;
 type Callback = (error?: Error) => void;
 
-function wrap<This extends object>(
-  holder: This,
-  name: string,
-  wrapper: (self: This, args: unknown[], proceed: () => unknown) => unknown,
-): void {
-  const original = Reflect.get(holder, name) as Method<This>;
-  function wrapped(this: This, ...args: unknown[]): unknown {
-    return wrapper(this, args, () => original.apply(this, args));
-  }
-  // This keeps the form for `promisify`.
-  Reflect.set(holder, name, Object.setPrototypeOf(wrapped, original));
-}
+/**
+ * The last messages of PostgreSQL, MySQL and Redis hold no data. A client that ends sends them even on
+ * connections that no call has used.
+ */
+const farewells = ['X\0\0\0\x04', '\x01\0\0\0\x01', '*1\r\n$4\r\nquit\r\n', '*1\r\n$4\r\nQUIT\r\n'];
+const farewellLengthMax = Math.max(...farewells.map(({ length }) => length));
 
-/** PostgreSQL's Terminate holds no data. A pool that ends sends it even on connections that no call has used. */
-const terminate = Buffer.from('X\0\0\0\x04');
+const isFarewell = (chunk: Buffer | string): boolean =>
+  chunk.length <= farewellLengthMax && farewells.includes(String(chunk));
+
+/** Where each socket leads. */
+const openings = new WeakMap<object, Send>();
 
 const ignore = (): void => undefined;
 
@@ -53,8 +51,21 @@ export function watchSends(watcher: SendWatcher): void {
   syncBuiltinESMExports();
 }
 
+/** Reports each message to a child process, and each write to one of its pipes, as `send`. */
+export function watchChild(watcher: SendWatcher, child: ChildProcess, send: Send): void {
+  for (const pipe of child.stdio ?? []) if (pipe) openings.set(pipe, send);
+  if (child.connected) judgeCalls(watcher, child, 'send', send);
+}
+
+function judgeCalls(watcher: SendWatcher, sender: object, method: string, send: Send): void {
+  wrapMethod(sender, method, (_, args, proceed) => {
+    const error = watcher.judge(send);
+    if (error !== undefined) throw error;
+    return proceed(...args);
+  });
+}
+
 function watchStreams(watcher: SendWatcher): void {
-  const openings = new WeakMap<net.Socket, Send>();
   const sendOf = (socket: net.Socket): Send | undefined => {
     const transport = transportOf(socket);
     const opening = openings.get(transport);
@@ -63,64 +74,60 @@ function watchStreams(watcher: SendWatcher): void {
     const { remoteAddress: host, remotePort: port } = transport;
     return port === undefined ? undefined : { host, port, socket: transport };
   };
-  wrap(net.Socket.prototype, 'connect', (socket, args, proceed) => {
+  wrapMethod(net.Socket.prototype, 'connect', (socket, args, proceed) => {
     const send = { ...addressOf(args), socket, site: captureSite(captureSite) };
     openings.set(socket, send);
     const error = watcher.judge({ ...send, isOpening: true });
-    if (error === undefined) return proceed();
+    if (error === undefined) return proceed(...args);
     process.nextTick(() => socket.destroy(error));
     return socket.on('error', ignore);
   });
   for (const name of ['_write', '_writev'])
-    wrap(net.Socket.prototype, name, (socket, args, proceed) => {
-      if (args[0] instanceof Buffer && terminate.equals(args[0])) return proceed();
+    wrapMethod(net.Socket.prototype, name, (socket, args, proceed) => {
+      if (isFarewell(args[0] as Buffer | string)) return proceed(...args);
       const send = sendOf(socket);
       const error = send && watcher.judge(send);
-      if (error === undefined) return proceed();
+      if (error === undefined) return proceed(...args);
       socket.on('error', ignore);
       return (args.at(-1) as Callback)(error);
     });
-  wrap(net.Server.prototype, 'listen', (server, _args, proceed) => {
+  wrapMethod(net.Server.prototype, 'listen', (server, args, proceed) => {
     server.prependOnceListener('listening', () => noteServer(watcher, server, server.address()!));
-    return proceed();
+    return proceed(...args);
   });
 }
 
 /** A session writes to its socket in native code. */
 function watchHttp2(watcher: SendWatcher): void {
-  wrap(http2, 'connect', (_, [authority], connect) => {
-    const session = connect() as http2.ClientHttp2Session;
+  wrapMethod(http2, 'connect', (_, [authority, ...rest], connect) => {
+    const session = connect(authority, ...rest) as http2.ClientHttp2Session;
     const { hostname: host, port, protocol } = new URL(authority as string);
     const send = { host, port: Number(port || (protocol === 'http:' ? 80 : 443)), socket: session };
     // An error also reaches the session through its socket.
     watcher.judge({ ...send, isOpening: true });
-    wrap(session, 'request', (_session, _args, proceed) => {
-      const error = watcher.judge(send);
-      if (error !== undefined) throw error;
-      return proceed();
-    });
+    judgeCalls(watcher, session, 'request', send);
     return session;
   });
 }
 
 function watchDatagrams(watcher: SendWatcher): void {
   const peers = new WeakMap<dgram.Socket, SocketAddress>();
-  wrap(dgram.Socket.prototype, 'connect', (socket, args, proceed) => {
+  wrapMethod(dgram.Socket.prototype, 'connect', (socket, args, proceed) => {
     peers.set(socket, addressOf(args));
-    return proceed();
+    return proceed(...args);
   });
-  wrap(dgram.Socket.prototype, 'send', (socket, args, proceed) => {
+  wrapMethod(dgram.Socket.prototype, 'send', (socket, args, proceed) => {
     const operands = args.filter((each) => typeof each !== 'function');
     // An offset and a length may come between the message and the port.
     const address = peers.get(socket) ?? addressOf(operands.slice(operands.length > 3 ? 3 : 1));
     const error = watcher.judge({ ...address, socket });
-    if (error === undefined) return proceed();
+    if (error === undefined) return proceed(...args);
     if (operands.length < args.length) process.nextTick(args.at(-1) as Callback, error);
     return undefined;
   });
-  wrap(dgram.Socket.prototype, 'bind', (socket, _args, proceed) => {
+  wrapMethod(dgram.Socket.prototype, 'bind', (socket, args, proceed) => {
     socket.prependOnceListener('listening', () => noteServer(watcher, socket, socket.address()));
-    return proceed();
+    return proceed(...args);
   });
 }
 

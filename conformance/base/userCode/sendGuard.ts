@@ -8,24 +8,32 @@
  * - an external store, on the connections that its calls use.
  *
  * A binding also resets and observes an external store without the wrapper. It may therefore send
- * anywhere before its first action. Afterwards, all but its actions may reach those servers and the
- * store's. The application may use the same server, so `stop`, `close` and background work get only the
- * connections that the binding's calls have opened, or that the store, `start` or `observe` have used.
+ * anywhere before its first action. Afterwards, `start` and `observe` may reach those servers and the
+ * store's. Nothing else may, because the application may use the same server.
  *
- * What a child process or a thread sends cannot be seen, so starting one counts as a send to a server
- * named `process:curl` or `thread`. An import and `start` may start any, and all calls of the binding but
- * its actions may repeat their command lines.
+ * What a child process sends cannot be seen, so starting one, or giving it input, counts as a send to a
+ * server named `process:curl`. Starting a thread is a send to `thread`. An import and `start` may start any,
+ * and all calls of the binding but its actions may repeat their command lines. Their threads load `threadGuard.ts`.
  *
  * Invariant: a send that was stopped ends the run with an error, even if the code swallows it.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { Socket } from 'node:net';
+import {
+  BroadcastChannel,
+  receiveMessageOnPort,
+  setEnvironmentData,
+  threadId,
+} from 'node:worker_threads';
 import { UsageError } from '../errors/usageError.ts';
-import { interceptChildren } from '../postgres/confinement/children.ts';
+import { resolveWorkerPath } from '../installation/bundle.ts';
 import { commandsOf } from '../postgres/confinement/commandLine.ts';
+import { interceptAddOns } from '../postgres/confinement/nativeClients.ts';
+import type { Answer, Use } from '../postgres/confinement/use.ts';
 import { connectionGuard, isToolkitWork } from '../postgres/ownConnections.ts';
-import { adapterMark } from '../postgres/pgCalls.ts';
+import { adapterMark, interceptPg } from '../postgres/pgCalls.ts';
 import { callerLine } from '../postgres/refusal.ts';
 import { captureSite, traceOrigins } from '../runtime/callSites.ts';
 import {
@@ -33,13 +41,16 @@ import {
   isExternalWork,
   trackExternalWork,
 } from '../runtime/externalWork.ts';
+import { interceptChildren, type ChildRequest, type Start } from '../runtime/interceptChildren.ts';
 import { nextTurn, realTimers } from '../runtime/realTimers.ts';
 import { covers, isChild, parseServer, serverName } from '../runtime/serverNames.ts';
 import type { SocketAddress } from '../runtime/socketAddress.ts';
-import { commandScope, currentHost, thread } from '../runtime/storeHost.ts';
+import { commandScope, currentHost } from '../runtime/storeHost.ts';
+import { isClosing } from '../runtime/storeScopes.ts';
 import type { SubjectRuntime } from '../runtime/subjectRuntime.ts';
-import { watchSends, type Send, type SendWatcher } from '../runtime/watchSends.ts';
+import { watchChild, watchSends, type Send, type SendWatcher } from '../runtime/watchSends.ts';
 import { mayWrapExternalStore } from './scratchImport.ts';
+import type { ThreadOrder, ThreadReport } from './threadGuard.ts';
 
 /** The instances of one binding, since it was loaded. */
 interface Run {
@@ -51,7 +62,12 @@ interface Run {
 }
 
 /** The code `background-send` is for work that no instance has begun, such as a module's timer. */
-function sendError({ declared }: Run, sends: readonly Send[], outcome: string): UsageError {
+function sendError(
+  { declared }: Run,
+  sends: readonly Send[],
+  outcome: string,
+  place = `at ${callerLine(undefined, sends[0]!.site)}`,
+): UsageError {
   const send = sends[0]!;
   const server = serverName(send);
   const servers = new Set([...declared, ...sends].map(serverName));
@@ -62,7 +78,7 @@ function sendError({ declared }: Run, sends: readonly Send[], outcome: string): 
   const declaration = `set \`deterministic: { servers: ['${[...servers].join("', '")}'] }\``;
   return new UsageError(
     isBackground ? 'background-send' : 'send',
-    `the code ${isChild(server) ? 'starts' : 'sends to'} ${server} at ${callerLine(undefined, send.site)}, which the binding does not declare; ${outcome}`,
+    `the code ${isChild(server) && !send.socket ? 'starts' : 'sends to'} ${server} ${place}, which the binding does not declare; ${outcome}`,
     isChild(server)
       ? `Bisim cannot see what a child sends, so replace it by a fake. If it reaches nothing real, ${declaration}.`
       : `${remedy} If that server exists only for this test, wrap the client in \`runtime.interleave(client, { external: true })\` before you use it, or ${declaration}.`,
@@ -75,11 +91,23 @@ const databaseChild = /^process:(psql|pg_\w+|createdb|dropdb)$/;
 /** These words of the shell and programs for files send nothing, and start no other program. */
 const localCommand = /^(cd|echo|printf|export|set|unset|exit|true|false|test|\[|fi|done|mkdir|rm)$/;
 
+/** `args` is the command line of a child, which is empty for a thread. */
+function childSends(args: readonly string[]): Send[] {
+  if (args.length === 0) return [{ host: 'thread' }];
+  return commandsOf(args)
+    .filter(({ program, words }) => program !== words[0] || !localCommand.test(program))
+    .map(({ program }) => ({ host: `process:${program || 'sh'}` }))
+    .filter(({ host }) => !(connectionGuard().hasScratchDatabase && databaseChild.test(host)));
+}
+
 /** An action may import a module, which then starts a logger's thread, or needs a compiler's helper. */
 const isLoadingModule = (): boolean =>
   /node:internal\/modules\/|[\\/]jiti[\\/]/.test(String(captureSite(isLoadingModule).stack));
 
-const isClosing = (): boolean => thread.closings?.getStore() !== undefined;
+/** Whether the instance is in `start` or `observe`, or in another call that only looks at it. */
+const isSettingUp = (host: SubjectRuntime): boolean => !host.isInAction && !host.hasBegunStop;
+
+const threadServersBytes = 65_536;
 
 const settleMsMax = 2_000;
 const settlePollMs = 10;
@@ -95,23 +123,35 @@ class SendGuard implements SendWatcher {
   #run: Run | undefined;
   #stopped: Error | undefined;
   #bindingFile = '';
-  readonly #ownServers = new Set<string>();
+  readonly #ownServers = new Map<string, SocketAddress>();
   readonly #scratchServers = new Set<string>();
   readonly #storeSockets = new WeakSet<object>();
-  /** Those that are open to all but the actions. */
+  /** Those that are open to `start` and `observe`. */
   readonly #setUpServers = new Set<string>();
-  readonly #setUpSockets = new WeakSet<object>();
+  /** For a connection that such a call has used: whether the call may still be waiting for it. */
+  readonly #setUpSockets = new WeakMap<object, () => boolean>();
   readonly #setUpCommandLines = new Set<string>();
   /** Between an import and its first instance: what each socket had read when it last sent. */
   #unanswered: Map<Socket, number> | undefined;
   readonly #imports = new AsyncLocalStorage<object>();
   /** The import after which no instance has started yet. */
   #openImport: object | undefined;
+  /** For the threads of the latest import and its instances. */
+  #threadServers: Uint8Array = new Uint8Array();
+  readonly #threadReports = new BroadcastChannel(`bisim.sends.${threadId}`).unref();
+
+  constructor() {
+    this.#threadReports.addEventListener('message', (event) =>
+      this.#noteReport((event as MessageEvent).data as ThreadReport),
+    );
+  }
 
   /** A thread may load another binding, or a mutant, while the timers of an earlier one still run. */
   load<T>(bindingFile: string, work: () => T): T {
     this.#bindingFile = bindingFile;
     this.#unanswered = new Map();
+    this.#scratchServers.clear();
+    this.#threadServers = new Uint8Array(new SharedArrayBuffer(threadServersBytes));
     return this.#imports.run((this.#openImport = {}), work);
   }
 
@@ -142,10 +182,17 @@ class SendGuard implements SendWatcher {
       hasBegunAction: earlier !== undefined && hasBegunAction(earlier),
       unconfirmed: undefined,
     };
+    if (this.#run === undefined || earlier !== undefined) return;
+    const allowed = [...this.#run.declared, ...this.#ownServers.values()];
+    const bytes = Buffer.from(JSON.stringify(allowed));
+    // The first byte tells a thread that the others are there.
+    this.#threadServers.set(bytes.subarray(1), 1);
+    Atomics.store(this.#threadServers, 0, bytes[0]!);
   }
 
-  /** Throws unless what `start` has sent was for an external store. */
+  /** Throws if a send was stopped, or if what `start` has sent was not for an external store. */
   confirmStart(): void {
+    if (this.#stopped !== undefined) throw this.#stopped;
     if (this.#run?.unconfirmed === undefined || this.#run.latest.hasExternalStore) return;
     this.#setUpServers.clear();
     throw this.#run.unconfirmed;
@@ -153,13 +200,23 @@ class SendGuard implements SendWatcher {
 
   /** Throws once for the sends that were stopped since the last call. */
   throwIfStopped(): void {
+    // A report may not have been delivered yet.
+    const report = receiveMessageOnPort(this.#threadReports as never);
+    if (report !== undefined) this.#noteReport(report.message as ThreadReport);
     const stopped = this.#stopped;
     this.#stopped = undefined;
     if (stopped !== undefined) throw stopped;
   }
 
+  #noteReport({ line, ...address }: ThreadReport): void {
+    const place = `in the thread started at ${line}`;
+    if (this.#run === undefined) return;
+    this.#stopped ??= sendError(this.#run, [address], 'it was stopped', place);
+    this.#run.latest.fail(this.#stopped);
+  }
+
   onListening(address: SocketAddress, server: NodeJS.EventEmitter): void {
-    this.#ownServers.add(serverName(address));
+    this.#ownServers.set(serverName(address), address);
     server.once('close', () => this.#ownServers.delete(serverName(address)));
   }
 
@@ -180,23 +237,44 @@ class SendGuard implements SendWatcher {
     return error;
   }
 
-  /** Throws to stop a child. `args` is its command line, which is empty for a thread. */
-  judgeChild(args: readonly string[]): undefined {
-    if (isToolkitWork(this.#imports)) return;
+  /** Beside a scratch database, the guard of databases judges the native clients of PostgreSQL. */
+  judgeNative({ address, socket, isOpaque }: Use): Answer {
+    if (isOpaque !== true || connectionGuard().hasScratchDatabase) return undefined;
+    const { host, port } = address();
+    const error = this.judge({ host, port, socket: socket! });
+    return error && { refusal: Promise.reject(error) };
+  }
+
+  /** Throws to stop the child. */
+  launch({ args, env }: ChildRequest, start: Start): void {
+    if (isToolkitWork(this.#imports)) return void start();
     const host = currentHost() as SubjectRuntime | undefined;
     const line = args.join('\0');
     const isStarting = host === this.#run?.latest && !host?.hasBegunAction;
-    if (isStarting || this.#isImporting || isLoadingModule())
-      return void this.#setUpCommandLines.add(line);
-    const mayRepeat = args.length > 0 && (host === undefined ? isClosing() : !host.isInAction);
-    if (mayRepeat && this.#setUpCommandLines.has(line)) return;
-    const programs = commandsOf(args)
-      .filter(({ program, words }) => program !== words[0] || !localCommand.test(program))
-      .map(({ program }) => `process:${program || 'sh'}`)
-      .filter((name) => !(connectionGuard().hasScratchDatabase && databaseChild.test(name)));
-    const names = args.length === 0 ? ['thread'] : programs;
-    const error = this.#judgeAll(names.map((name) => ({ host: name })));
-    if (error !== undefined) throw error;
+    if (isStarting || this.#isImporting || isLoadingModule()) this.#setUpCommandLines.add(line);
+    else {
+      const mayRepeat = args.length > 0 && (host === undefined ? isClosing() : !host.isInAction);
+      const isRepeated = mayRepeat && this.#setUpCommandLines.has(line);
+      const error = this.#judgeAll(isRepeated ? [] : childSends(args));
+      if (error !== undefined) throw error;
+    }
+    const isOwnThread = args.length === 0 && !isExternalWork();
+    const child = start(isOwnThread ? this.#guardedThread(env) : undefined);
+    const [send] = childSends(args);
+    if (child instanceof ChildProcess && send) watchChild(this, child, { ...send, socket: child });
+  }
+
+  #guardedThread(env: NodeJS.ProcessEnv): Parameters<Start>[0] {
+    const order: ThreadOrder = {
+      servers: this.#threadServers,
+      channel: this.#threadReports.name,
+      line: callerLine(),
+    };
+    setEnvironmentData('bisim.threadOrder', order);
+    // A thread that evaluates a string ignores `--import`.
+    const guard = resolveWorkerPath('./threadGuard.js', import.meta.url);
+    const NODE_OPTIONS = `--require=${JSON.stringify(guard)} ${env['NODE_OPTIONS'] ?? ''}`;
+    return { args: ['--require', guard], env: { ...env, NODE_OPTIONS } };
   }
 
   get #isImporting(): boolean {
@@ -217,15 +295,23 @@ class SendGuard implements SendWatcher {
     if (this.#scratchServers.has(name) || this.#storeSockets.has(socket)) return true;
     if (this.#ownServers.has(name) || declared.some((each) => covers(each, send))) return true;
     if (this.#isImporting) return true;
-    const isAction = host === latest && latest.isInAction;
-    const isEnding = isClosing() || host?.hasBegunStop === true;
-    const isNew = isOpening || isChild(name);
-    const mayClaim = isEnding ? isNew : host !== undefined || isBegunByExternalStore();
-    if (mayClaim && !isAction) this.#setUpSockets.add(socket);
+    const isSetUp = host !== undefined && isSettingUp(host);
+    if (socket instanceof ChildProcess) {
+      // If the binding can reach a server, the child may be that server, which a message ends.
+      const isEnding = isClosing() || host?.hasBegunStop === true;
+      const hasServer = latest.hasExternalStore || declared.length > 0;
+      return isSetUp || (isEnding && hasServer) || isLoadingModule();
+    }
+    if (isSetUp) {
+      const wasServing = host.hasBegunAction;
+      this.#setUpSockets.set(socket, () => isSettingUp(host) && host.hasBegunAction === wasServing);
+    }
     // An idle client may reconnect. The guard of databases judges a connection by its first message.
     if (isOpening && (host === undefined || connectionGuard().hasScratchDatabase)) return true;
-    if (isAction) return false;
-    if (hasBegunAction(run)) return this.#setUpServers.has(name) && this.#setUpSockets.has(socket);
+    if (host === latest && latest.isInAction) return false;
+    // A client may send the rest of a call's request in the context in which it has connected.
+    const isOfSetUp = this.#setUpSockets.get(socket)?.() === true || isBegunByExternalStore();
+    if (hasBegunAction(run)) return isOfSetUp && this.#setUpServers.has(name);
     // `schema` runs once, and has no invented data.
     if (latest.isOpeningStore) return true;
     // The copy of a mutant is removed after its run.
@@ -249,7 +335,9 @@ export function loadWithSendGuard<T>(bindingFile: string, load: () => T): T {
     trackExternalWork();
     const guard = (sendGuard = new SendGuard());
     watchSends(guard);
-    interceptChildren((args) => guard.judgeChild(args));
+    interceptChildren((request, start) => guard.launch(request, start));
+    const judgeNative = (use: Use): Answer => guard.judgeNative(use);
+    interceptAddOns(judgeNative, (name) => name === 'libpq' && interceptPg(judgeNative));
     const original = globalThis.fetch;
     globalThis.fetch = (...args) => {
       if (currentHost() !== undefined) traceInstances();

@@ -3,13 +3,14 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { UsageError } from '../../errors/usageError.ts';
 import { traceOrigins } from '../../runtime/callSites.ts';
+import { interceptChildren } from '../../runtime/interceptChildren.ts';
 import { callerLine } from '../refusal.ts';
 import type { ServerFacts } from '../serverRoles.ts';
 import { ServerRules } from '../serverRules.ts';
 import { StatementCheck } from '../statementCheck.ts';
 import { ownOptions } from './childEnvironment.ts';
 import { childAdvice } from './childPlan.ts';
-import { interceptChildren, orderVariable, type ChildOrder } from './children.ts';
+import { confineChild, orderVariable, type ChildOrder } from './children.ts';
 import { interceptAddOns } from './nativeClients.ts';
 import { interceptSockets } from './sockets.ts';
 import { allowScratch, type Interceptor } from './use.ts';
@@ -38,7 +39,9 @@ function guardThisChild({ address, mayRead, factsFile, reportFile }: ChildOrder)
   const target = address && facts && check && { address, facts, check };
   // The parent's gap covers whatever this child loads or starts.
   const noteChild = (): void => undefined;
-  interceptChildren(() => ({ target, mayRead, fail, noteChild }));
+  interceptChildren((request, start) =>
+    confineChild({ target, mayRead, fail, noteChild }, request, start),
+  );
   traceOrigins(() => true);
 }
 

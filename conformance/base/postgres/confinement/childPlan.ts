@@ -4,6 +4,7 @@
  * A program is confined to the scratch database, unless its parent may read other databases and the
  * program is certain to do no more. Such a reader keeps the addresses that it was given.
  */
+import type { ChildRequest } from '../../runtime/interceptChildren.ts';
 import { posixWord } from '../../text/shellWord.ts';
 import { usageError } from '../errors.ts';
 import { callerLine } from '../refusal.ts';
@@ -12,13 +13,7 @@ import type { StatementCheck } from '../statementCheck.ts';
 import { childEnvironment, databaseOf, readerEnvironment, urlsIn } from './childEnvironment.ts';
 import type { ScratchAddress } from './childEnvironment.ts';
 import { commandsOf, isGuardedNode, isInspector, isPsqlQuery } from './commandLine.ts';
-import {
-  mayCallWriter,
-  psqlDatabase,
-  psqlScripts,
-  recreatesDatabase,
-  type Command,
-} from './commandLine.ts';
+import { psqlDatabase, psqlScripts, recreatesDatabase, type Command } from './commandLine.ts';
 import { targetText, type Address } from './use.ts';
 
 /** The scratch database of a child. */
@@ -35,19 +30,9 @@ export interface ChildRights {
   readonly mayRead: boolean;
 }
 
-export interface ChildRequest {
-  /** The program and its arguments. Empty for a thread. */
-  readonly args: readonly string[];
-  readonly env: NodeJS.ProcessEnv;
-  readonly directory: string;
-  readonly input: string;
-}
-
 export interface ChildPlan extends Pick<ChildRequest, 'args' | 'env'> {
   /** Whether nothing in it can write to any database. */
   readonly isHarmless: boolean;
-  /** Whether it is one call of psql on a read-only session, whose exit code tells of a refused write. */
-  readonly isJudgedByExitCode: boolean;
 }
 
 export const childAdvice =
@@ -67,12 +52,7 @@ function otherDatabaseOf(command: Command, scratch: string | undefined): Address
 }
 
 /** Throws if the command can be neither confined nor trusted. */
-function isReader(
-  command: Command,
-  isAlone: boolean,
-  { target, mayRead }: ChildRights,
-  child: string,
-): boolean {
+function isReader(command: Command, { target, mayRead }: ChildRights, child: string): boolean {
   if (recreatesDatabase(command))
     throw usageError(
       `${child} runs ${command.program} with --create, whose statements would replace the real database; it was stopped`,
@@ -83,7 +63,7 @@ function isReader(
   if (mayRead && isGuardedNode(command)) return target === undefined;
   const needsOther = other !== undefined || (command.program === 'psql' && target === undefined);
   if (!needsOther) return false;
-  if (mayRead && isPsqlQuery(command) && (isAlone || !mayCallWriter(command))) return true;
+  if (mayRead && isPsqlQuery(command)) return true;
   throw usageError(
     `${child} would connect${targetText(other ?? {}) || ' to PostgreSQL'}, not to the scratch database, and may write there; it was stopped`,
     `${childAdvice} To use a second database on purpose, start the child in a method of a store that you wrap with \`external: true\`.`,
@@ -112,9 +92,7 @@ export function planChild(request: ChildRequest, rights: ChildRights, child: str
   const { args, env, directory, input } = request;
   const { target } = rights;
   const commands = commandsOf(args);
-  const readers = commands.filter((command) =>
-    isReader(command, commands.length === 1, rights, child),
-  );
+  const readers = commands.filter((command) => isReader(command, rights, child));
   for (const script of psqlScripts(args, directory, input)) {
     const refusal = target?.check.refusalOf(script);
     if (refusal !== undefined) throw refusal(callerLine());
@@ -124,12 +102,10 @@ export function planChild(request: ChildRequest, rights: ChildRights, child: str
     env,
     namesAddress && env['DATABASE_URL'] ? undefined : target?.address,
   );
-  if (readers.length === commands.length) {
-    const isJudgedByExitCode = readers.some(mayCallWriter);
-    return { args, env: reading, isHarmless: readers.every(isInspector), isJudgedByExitCode };
-  }
+  if (readers.length === commands.length)
+    return { args, env: reading, isHarmless: readers.every(isInspector) };
   const confined = childEnvironment(env, directory, target?.address);
-  const plan = { args, env: confined, isHarmless: false, isJudgedByExitCode: false };
+  const plan = { args, env: confined, isHarmless: false };
   if (readers.length === 0) return plan;
   return {
     ...plan,

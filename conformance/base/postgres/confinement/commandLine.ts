@@ -109,15 +109,6 @@ export function isPsqlQuery(command: Command): boolean {
   );
 }
 
-/** Whether a query of psql calls a function that may write, so that only its exit code can tell. */
-export const mayCallWriter = (command: Command): boolean =>
-  command.program === 'psql' &&
-  psqlOption(command, 'c', 'command').some((text) =>
-    /\b(?!(count|min|max|now|version|to_regclass|exists|in|and|or|from|where|select)\b)\w+"?\s*\(/i.test(
-      text,
-    ),
-  );
-
 /** Includes words that are no SQL, to which no rule applies. */
 export function psqlScripts(args: readonly string[], directory: string, input: string): string[] {
   const words = programOf(args[0]) === 'psql' ? args : args.flatMap(wordsOf);

@@ -10,8 +10,6 @@ export class LoadedCode {
   isDeclared = false;
   /** The first refusal. */
   error: Error | undefined;
-  /** The first statement that was sent before the scratch database was known. */
-  escaped: Error | undefined;
   onFail: ((error: Error) => void) | undefined;
   #latest: StoreHost | undefined;
   #mayHaveScratch: boolean | undefined;

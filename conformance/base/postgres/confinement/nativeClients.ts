@@ -1,7 +1,7 @@
 /** Watches for the add-ons that reach PostgreSQL without a socket of Node. */
+import { wrapMethod } from '../../runtime/wrapMethod.ts';
 import { databaseOf } from './childEnvironment.ts';
 import type { Interceptor } from './use.ts';
-import { wrapMethod } from './wrapMethod.ts';
 
 /** What Prisma, up to version 6, gives to its query engine. */
 interface EngineOptions {
@@ -20,13 +20,12 @@ export function guardPrismaEngine(engineClass: EngineClass, intercept: Intercept
       // With a driver adapter, the engine leaves the connection to JavaScript.
       if (adapter || !/^[^/\n]*\bprovider\s*=\s*"postgres/m.test(datamodel)) return engine;
       const variable = /^[^/\n]*\burl\s*=\s*env\("(\w+)"/m.exec(datamodel)?.[1] ?? '';
-      const database = databaseOf(Object.values(datasourceOverrides)[0] ?? env[variable] ?? '');
-      const use = { address: () => ({ database }), text: '', socket: engine, isOpaque: true };
+      const url = Object.values(datasourceOverrides)[0] ?? env[variable] ?? '';
+      const { hostname: host = '', port = '' } = URL.canParse(url) ? new URL(url) : {};
+      const address = { host, port: Number(port || 5432), database: databaseOf(url) };
+      const use = { address: () => address, text: '', socket: engine, isOpaque: true };
       for (const name of ['query', 'startTransaction'])
-        wrapMethod(engine, name, (original) => (...values) => {
-          const refusal = intercept(use)?.refusal;
-          return refusal ?? original.apply(engine, values);
-        });
+        wrapMethod(engine, name, (_, values, send) => intercept(use)?.refusal ?? send(...values));
       return engine;
     },
   });
@@ -34,8 +33,8 @@ export function guardPrismaEngine(engineClass: EngineClass, intercept: Intercept
 
 /** `onUnguarded` gets the name of a client whose statements cannot be seen. */
 export function interceptAddOns(intercept: Interceptor, onUnguarded: (name: string) => void): void {
-  wrapMethod(process, 'dlopen', (original) => (...args) => {
-    original.apply(process, args);
+  wrapMethod(process, 'dlopen', (_, args, load) => {
+    load(...args);
     const [module, path] = args as [{ exports?: { QueryEngine?: EngineClass } }, string];
     const { exports } = module;
     if (exports?.QueryEngine !== undefined && /prisma|query.engine/.test(path))

@@ -5,11 +5,11 @@
 import { Socket } from 'node:net';
 import { captureSite, type CallSite } from '../../runtime/callSites.ts';
 import { addressOf, transportOf } from '../../runtime/socketAddress.ts';
+import { wrapMethod } from '../../runtime/wrapMethod.ts';
 import { adapterMark, clientAddresses } from '../pgCalls.ts';
 import { ClientMessages, type ClientMessage } from './clientMessages.ts';
 import type { Address, Answer, Interceptor, Stop } from './use.ts';
 import { WireSession } from './wireSession.ts';
-import { wrapMethod } from './wrapMethod.ts';
 
 /** The host that a child process is given while there is no scratch database. No such folder exists. */
 export const absentHost = '/bisim-has-no-scratch-database';
@@ -31,19 +31,16 @@ const callbacksIn = (args: readonly unknown[]): unknown[] =>
 function filterReplies(socket: Socket, filter: (chunk: Buffer) => Buffer): () => void {
   const key = Object.getOwnPropertySymbols(socket).find((each) => each.description === 'kBufferCb');
   if (key === undefined || typeof Reflect.get(socket, key) !== 'function') {
-    return wrapMethod(
-      socket,
-      'push',
-      (original) => (chunk) =>
-        original.call(socket, Buffer.isBuffer(chunk) ? filter(chunk) : chunk),
+    return wrapMethod(socket, 'push', (_, [chunk], push) =>
+      push(Buffer.isBuffer(chunk) ? filter(chunk) : chunk),
     );
   }
-  return wrapMethod(socket, key, (original) => (...args) => {
+  return wrapMethod(socket, key, (_, args, deliver) => {
     const [count, buffer] = args as [number, Uint8Array];
     const bytes = filter(Buffer.from(buffer.subarray(0, count)));
     let wantsMore: unknown;
     for (let offset = 0; offset < bytes.length; offset += buffer.length)
-      wantsMore = original.call(socket, bytes.copy(buffer, 0, offset), buffer);
+      wantsMore = deliver(bytes.copy(buffer, 0, offset), buffer);
     return wantsMore;
   });
 }
@@ -137,31 +134,25 @@ export function interceptSockets(intercept: Interceptor): void {
   const filterWrite = (socket: Socket, args: unknown[]): unknown[] | undefined =>
     adapterMark in transportOf(socket) ? args : watchOf(socket).filterWrite(args);
 
-  wrapMethod<Socket>(Socket.prototype, 'connect', (original) => {
-    return function connect(...args) {
-      const address = addressOf(args);
-      const site = captureSite(connect);
-      openings.set(this, { ...address, site });
-      // A socket may be opened again.
-      watches.get(this)?.release();
-      watches.delete(this);
-      const isAbsent = String(address.host).includes(absentHost.slice(1));
-      const use = { address: () => address, text: '', socket: this, site, isOpaque: true };
-      const answer = isAbsent ? intercept(use) : undefined;
-      if (answer?.refusal === undefined) return original.apply(this, args);
-      watchOf(this).stop(answer);
-      return this;
-    };
+  wrapMethod(Socket.prototype, 'connect', (socket, args, connect) => {
+    const address = addressOf(args);
+    const site = captureSite(captureSite);
+    openings.set(socket, { ...address, site });
+    // A socket may be opened again.
+    watches.get(socket)?.release();
+    watches.delete(socket);
+    const isAbsent = String(address.host).includes(absentHost.slice(1));
+    const use = { address: () => address, text: '', socket, site, isOpaque: true };
+    const answer = isAbsent ? intercept(use) : undefined;
+    if (answer?.refusal === undefined) return connect(...args);
+    watchOf(socket).stop(answer);
+    return socket;
   });
-  wrapMethod<Socket>(Socket.prototype, 'write', (original) => {
-    return function (...args) {
-      const allowed = filterWrite(this, args);
-      return allowed === undefined ? true : original.apply(this, allowed);
-    };
+  wrapMethod(Socket.prototype, 'write', (socket, args, write) => {
+    const allowed = filterWrite(socket, args);
+    return allowed === undefined ? true : write(...allowed);
   });
-  wrapMethod<Socket>(Socket.prototype, 'end', (original) => {
-    return function (...args) {
-      return original.apply(this, filterWrite(this, args) ?? callbacksIn(args));
-    };
-  });
+  wrapMethod(Socket.prototype, 'end', (socket, args, end) =>
+    end(...(filterWrite(socket, args) ?? callbacksIn(args))),
+  );
 }

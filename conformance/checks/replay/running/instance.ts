@@ -24,7 +24,7 @@ import { realTimers } from '../../../base/runtime/realTimers.ts';
 import type { Runtime, RuntimeOptions } from '../../../base/runtime/runtime.ts';
 import { sendGuard } from '../../../base/userCode/sendGuard.ts';
 import { closeSharedStores } from '../../../base/runtime/storeHost.ts';
-import { inCloseScope, noteLatestHost } from '../../../base/runtime/storeScopes.ts';
+import { inCloseScope } from '../../../base/runtime/storeScopes.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
@@ -107,7 +107,6 @@ export class InstanceFactory<S> {
     const { constants } = this.options;
     const runtime = binding.deterministic ? await this.#createRuntime(seed) : undefined;
     if (runtime !== undefined && sendGuard?.isAfterImport) await sendGuard.settle();
-    if (binding.close !== undefined) noteLatestHost(binding.name, runtime);
     sendGuard?.begin(runtime, [this.#runtimeOptions.servers ?? []].flat());
     let startResult: Awaitable<S> | undefined;
     const endStart = beginStart();

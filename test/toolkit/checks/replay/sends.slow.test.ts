@@ -46,9 +46,13 @@ interface Parts {
 
 async function replay({ top = '', start = '', sell, fields = '' }: Parts, ...flags: string[]) {
   const tree = new SourceTree({
+    // A stand-in for the add-on, which would connect in native code.
+    'addOns.cjs': `const { dlopen } = process;
+      class QueryEngine { async query() { require('fs').writeSync(1, 'natively sold'); } startTransaction() {} }
+      process.dlopen = (...args) => args[1] === 'prisma.node' ? (args[0].exports = { QueryEngine }) : dlopen(...args);`,
     'logger.ts': `import { Worker } from 'node:worker_threads'; new Worker('', { eval: true });`,
     'shop.mjs': `import dgram from 'node:dgram'; import { once } from 'node:events';
-      import http from 'node:http'; import http2 from 'node:http2'; import net from 'node:net'; import { execFile, execFileSync } from 'node:child_process'; import { Worker } from 'node:worker_threads';
+      import http from 'node:http'; import http2 from 'node:http2'; import net from 'node:net'; import { execFile, execFileSync, spawn } from 'node:child_process'; import { SHARE_ENV, Worker } from 'node:worker_threads';
       const ports = ${JSON.stringify(ports)};
       const connect = (port) => net.connect(port, '127.0.0.1').on('error', () => {}).unref();
       const ask = (port, text) => { const socket = connect(port).ref(); socket.write(text); return once(socket, 'data').then(() => void socket.destroy()); }; ${top}
@@ -57,7 +61,8 @@ async function replay({ top = '', start = '', sell, fields = '' }: Parts, ...fla
         actions: { async Sell(shop) { ${sell} } },
         observe: ({ row }) => ({ ...row }) };`,
   });
-  const options = { cwd: tree.path('.'), reject: false, all: true } as const;
+  const env = { NODE_OPTIONS: '--require ./addOns.cjs' };
+  const options = { cwd: tree.path('.'), env, reject: false, all: true } as const;
   return execa('node', [cli, 'replay', 'shop.mjs', '--steps', '60', ...flags], options);
 }
 
@@ -132,6 +137,33 @@ describe('a send to a server that is not declared', () => {
       },
       6,
     ]),
+    [
+      "close, on a new connection to an external store's server",
+      {
+        start: wrapStore,
+        sell: 'await shop.store.put();',
+        fields: "close: () => ask(ports.store, 'sold'),",
+      },
+      5,
+    ],
+    [
+      "stop, on a connection that start has opened to an external store's server",
+      {
+        start: `${wrapStore} await once((shop.jobs = connect(ports.store)), 'connect')`,
+        sell: 'await shop.store.put(); shop.hasSold = true;',
+        fields: "stop: ({ jobs, hasSold }) => void jobs.end(hasSold && 'sold'),",
+      },
+      6,
+    ],
+    [
+      "a module's timer, on a connection that start has used",
+      {
+        top: `const jobs = connect(ports.store); const queue = []; setInterval(() => queue.length && jobs.write(queue.pop()), 1).unref();`,
+        start: `${wrapStore} globalThis.isConnected ??= jobs.write('hello')`,
+        sell: "await shop.store.put(); queue.push('sold');",
+      },
+      5,
+    ],
     ['start', { start: 'await ask(ports.broker, "sold")', sell: sale }, 4],
     [
       'an action beside an external store, on a connection of start',
@@ -143,10 +175,24 @@ describe('a send to a server that is not declared', () => {
     ],
   ])('is stopped, and named with its line: %s', async (_, parts, line) => {
     const { exitCode, all } = await replay(parts);
+    expect(received.join()).not.toContain('sold');
     expect(all).toMatch(new RegExp(`the code sends to localhost:\\d+ at shop.mjs:${line},`));
     expect(exitCode).toBe(2);
-    expect(received.join()).not.toContain('sold');
   });
+});
+
+it("stops a query of Prisma's native engine, unless its server is declared", async () => {
+  const parts = {
+    top: `const addOn = {}; process.dlopen(addOn, 'prisma.node');
+      const engine = new addOn.exports.QueryEngine({ datamodel: 'provider = "postgresql"', datasourceOverrides: { db: 'postgres://127.0.0.1:' + ports.store + '/shop' } });`,
+    sell: `${sale} await engine.query().catch(() => {});`,
+  };
+  const { exitCode, all } = await replay(parts, '--verbose');
+  expect(all).not.toContain('natively sold');
+  expect(all).toContain(`the code sends to localhost:${ports.store} at shop.mjs:9,`);
+  expect(exitCode).toBe(2);
+  const fields = 'deterministic: { servers: ["localhost:" + ports.store] },';
+  expect((await replay({ ...parts, fields }, '--verbose')).all).toContain('natively sold');
 });
 
 const report = `"fetch('http://127.0.0.1:${ports.web}/sold')"`;
@@ -208,8 +254,90 @@ describe('a child that is not declared', () => {
   });
 });
 
+/** Like a logger's transport, this thread learns of each sale through shared memory. */
+const transport = (
+  onSale: string,
+  env = 'undefined',
+) => `const sales = new Int32Array(new SharedArrayBuffer(4));
+  const code = "Atomics.wait(require('worker_threads').workerData, 0, 0);" + ${onSale} + ".finally(() => process.exit())";
+  const thread = new Worker(code, { eval: true, workerData: sales, env: ${env} }), exit = once(thread, 'exit');
+  const notify = () => { Atomics.store(sales, 0, 1); Atomics.notify(sales, 0); };`;
+const byTransport = (onSale: string, fields = '', env?: string): Parts => ({
+  top: transport(onSale, env).replaceAll('\n', ''),
+  sell: `${sale} notify();`,
+  fields: `${fields} close: async () => { if (sales[0] > 0) await exit; await thread.terminate(); },`,
+});
+
+describe('a child that was started before the first action', () => {
+  const relay = (source: string) =>
+    `spawn(process.execPath, ['-e', '${source}, () => ' + ${report} + ')'], { stdio: ['pipe', 'ignore', 'ignore', 'ipc'] })`;
+
+  it.each<[string, Parts, string]>([
+    [
+      'the input of a process of the import',
+      {
+        top: `const child = ${relay('process.stdin.once("data"')};`,
+        sell: `${sale} child.stdin.write('sold');`,
+        fields: 'close: () => void child.kill(),',
+      },
+      'sends to process:node at shop.mjs:8',
+    ],
+    [
+      'a message to a process of start',
+      {
+        start: `globalThis.child ??= ${relay('process.once("message"')}`,
+        sell: `${sale} try { child.send('sold'); } catch {}`,
+        fields: 'close: () => void globalThis.child?.kill(),',
+      },
+      'sends to process:node at shop.mjs:8',
+    ],
+    [
+      'the request of a thread',
+      byTransport(
+        `${report} + '.catch((error) => new Promise(() => process.nextTick(() => { throw error; })))'`,
+      ),
+      `sends to localhost:${ports.web} in the thread started at shop.mjs:5`,
+    ],
+    [
+      'a process of a thread that shares its environment',
+      byTransport(
+        `"(async () => require('child_process').execFileSync(process.execPath, ['-e', " + JSON.stringify(${report}) + "]))().catch(() => {})"`,
+        '',
+        'SHARE_ENV',
+      ),
+      'starts process:node in the thread started at shop.mjs:5',
+    ],
+  ])('passes nothing on: %s', async (_, parts, text) => {
+    const { exitCode, all } = await replay(parts);
+    expect(received).toEqual([]);
+    expect(all).toContain(`the code ${text},`);
+    expect(exitCode).toBe(2);
+  });
+
+  it('may be a thread that sends to a server in `servers`', async () => {
+    const servers = 'deterministic: { servers: ["localhost:" + ports.web] },';
+    const { exitCode, all } = await replay(byTransport(report, servers));
+    expect(exitCode, all).toBe(0);
+    expect(received).toContain('/sold');
+  });
+
+  it('may be the server of an external store, which close ends by a message', async () => {
+    const { exitCode, all } = await replay({
+      top: `const code = "const server = net.createServer((s) => s.on('error', () => {}).end('ok')).listen(0, '127.0.0.1', () => process.send(server.address().port)); process.on('message', () => process.exit())";
+        let child, port;`,
+      start: `child ??= spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
+        shop.store = runtime.interleave({ open: async () => void (port ??= (await once(child, 'message'))[0]), put: () => ask(port, 'put') }, { external: true });
+        await shop.store.open()`,
+      sell: `${sale} await shop.store.put();`,
+      fields: "close: () => void child?.send('quit'),",
+    });
+    expect(exitCode, all).toBe(0);
+  });
+});
+
 describe('a deterministic binding may start', () => {
   it.each<[string, Parts]>([
+    ['a thread that hears of each sale, and sends nothing', byTransport('"Promise.resolve()"')],
     [
       'children in its import and in each start, and the same command lines in close',
       {
@@ -263,31 +391,34 @@ describe('a deterministic binding may send', () => {
     expect(received.length).toBeGreaterThan(10);
   });
 
-  it(
-    "to an external store's server from a module's queue, on a connection of start",
-    { tags: 'full' },
-    async () => {
-      const { exitCode, all } = await replay({
-        top: `const admin = connect(ports.store); const queue = []; setInterval(() => queue.length && admin.write(queue.pop()), 1).unref();`,
-        start: `${wrapStore} admin.write('ping'); queue.push('reset')`,
-        sell: `${sale} await shop.store.put();`,
-      });
-      expect(exitCode, all).toBe(0);
-      expect(received.join()).toContain('reset');
-    },
-  );
-
-  it("in stop and close, on the store's connection and on new ones", async () => {
+  it("in stop and close, on the store's connection", async () => {
     const { exitCode, all } = await replay({
-      top: `const client = connect(ports.store); const send = async (text) => { client.write(text); await once(client.ref(), 'data'); };
-        const get = (path) => { const session = http2.connect('http://127.0.0.1:' + ports.rpc); return once(session.request({ ':path': path }), 'response').then(() => session.destroy()); };`,
-      start: `shop.store = runtime.interleave({ put: () => send('put'), log: () => get('/log') }, { external: true }); await shop.store.log()`,
+      top: `const client = connect(ports.store); const send = async (text) => { client.write(text); await once(client.ref(), 'data'); };`,
+      start: `shop.store = runtime.interleave({ put: () => send('put') }, { external: true })`,
       sell: `${sale} await shop.store.put();`,
-      fields: `deterministic: { autoAdvance: false }, async stop() { await ask(ports.store, 'reset'); await get('/reset'); if (client.bytesWritten > 0) await send('flush'); },
-        async close() { await ask(ports.store, 'drop'); await send('quit'); client.destroy(); },`,
+      fields: `deterministic: { autoAdvance: false }, async stop() { if (client.bytesWritten > 0) await send('flush'); },
+        async close() { await send('quit'); client.destroy(); },`,
     });
     expect(exitCode, all).toBe(0);
-    expect(received).toEqual(expect.arrayContaining(['reset', '/reset', 'flush', 'drop', 'quit']));
+    expect(received).toEqual(expect.arrayContaining(['flush', 'quit']));
+  });
+
+  it("the second round of a reset in start, from a callback of the client's own", async () => {
+    const { exitCode, all } = await replay({
+      top: `const admin = connect(ports.store); let rounds, done; admin.on('data', () => (++rounds === 1 ? admin.write('commit') : done()));
+        const reset = () => new Promise((resolve) => { rounds = 0; done = resolve; admin.ref().write('reset'); });`,
+      start: `await reset(); ${wrapStore}`,
+      sell: `${sale} await shop.store.put();`,
+      fields: 'close: () => void admin.destroy(),',
+    });
+    expect(exitCode, all).toBe(0);
+    expect(received).toContain('commit');
+  });
+
+  it("Redis's QUIT on any connection", async () => {
+    const fields = String.raw`close: () => void broker.end('*1\r\n$4\r\nquit\r\n'),`;
+    const { exitCode, all } = await replay({ top: openBroker, sell: sale, fields });
+    expect(exitCode, all).toBe(0);
   });
 
   it('the handshake of an idle client, which the import does not await', async () => {

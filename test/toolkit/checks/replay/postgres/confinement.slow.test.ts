@@ -11,11 +11,6 @@ import { Kysely, PostgresDialect, sql } from 'kysely';
 import pg from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { hasPostgres, needsPostgres, password } from '../../../../../bench/postgres/server.ts';
-import {
-  closeBinding,
-  InstanceFactory,
-} from '../../../../../conformance/checks/replay/running/instance.ts';
-import type { AnyRunningBinding } from '../../../../../conformance/project/binding/loadBinding.ts';
 import { scratchDatabase, type ScratchDatabase } from '../../../../../conformance/postgres.ts';
 import { cellsSchema, inInstance, search, useServer } from './fixtures.ts';
 
@@ -270,36 +265,11 @@ describe.skipIf(!hasPostgres)(`beside another database ${needsPostgres}`, () => 
     }
   });
 
-  it('fails an instance that connected before it asked for its pool', async () => {
-    const late: ScratchDatabase = {
-      pool: (runtime) => shop.query('SELECT').then(() => database.pool(runtime)),
-    };
-    expect(await refusalOf(inInstance(late, (pool) => pool.dump()))).toMatch(/not stopped/);
-  });
-
   it('leaves alone a store that is declared as external', async () => {
     const { rows } = await inInstance(database, (_pool, runtime) =>
       runtime.interleave(shopPool, { external: true }).query('TABLE notes'),
     );
     expect(rows).toEqual([{ n: 7 }]);
-  });
-
-  it('stops `close` only if its binding has asked for a scratch database', async () => {
-    const closeAfter = async (start: AnyRunningBinding['start'], text: string): Promise<void> => {
-      const binding: AnyRunningBinding = {
-        ...{ name: 'notes', spec: 'Notes.tla', deterministic: true, stepMs: 120_000, start },
-        ...{ actions: {}, observe: () => ({}) },
-        close: () => shopPool.query(text).then(swallow, swallow),
-      };
-      const factory = new InstanceFactory(binding, { constants: {}, parameterNames: {} });
-      await (await factory.start({})).stop();
-      factory.limit.end();
-      await closeBinding(binding);
-    };
-    await expect(closeAfter((_c, _i, runtime) => database.pool(runtime), wipe)).rejects.toThrow(
-      here,
-    );
-    await expect(closeAfter(() => ({}), 'SELECT')).resolves.toBeUndefined();
   });
 
   it.each([

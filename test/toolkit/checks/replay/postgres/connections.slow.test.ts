@@ -63,6 +63,7 @@ describe('ClientMessages', () => {
 it("stops a stand-in for Prisma's native engine only if it connects to PostgreSQL itself", async () => {
   class Engine {
     query = (): Promise<string> => Promise.resolve('sent');
+    startTransaction = this.query;
   }
   const Guarded = guardPrismaEngine(Engine, () => ({
     refusal: Promise.reject(new Error('stopped')),

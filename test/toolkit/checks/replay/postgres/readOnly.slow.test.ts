@@ -180,13 +180,11 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
   });
 
   it.each([
-    'psql -Xc "SELECT wipe()" URL',
     'psql -Xc "BEGIN READ WRITE; SELECT wipe(); COMMIT" URL',
     'PGOPTIONS= psql -Xc "SELECT wipe()" URL',
     'echo "DELETE FROM notes" | psql -X URL',
     'pg_dump -c URL | psql -X -d postgres',
     'python3 migrate.py URL',
-    'psql -Xc "SELECT wipe()" URL | cat',
     'pg_dump --clean --create URL | psql -X',
     'pg_dump -Fc URL | pg_restore -cC -d "$PGDATABASE"',
     'pg_dumpall --clean -d URL | psql -X',
@@ -194,6 +192,24 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
     const run = () => spawnSync(line.replace(/ URL/, ` ${server().url}`), { shell: true });
     await expect(inSchema(run)).rejects.toThrow(/^the child process started at .*readOnly\.slow/);
   });
+
+  it('refuses a write by a function that psql calls', async () => {
+    const run = () => execSync(`psql -Xc "SELECT wipe()" ${server().url}`, { stdio: 'pipe' });
+    await expect(inSchema(run)).rejects.toThrow('read-only transaction');
+  });
+
+  it.each(['createdb other', 'dropdb --maintenance-db=template1 postgres'])(
+    'is closed to %s',
+    async (line) => {
+      const names = () =>
+        server().query("SELECT datname FROM pg_database WHERE datname !~ '^bisim'");
+      const before = await names();
+      await expect(inSchema(() => execSync(line, { stdio: 'pipe' }))).rejects.toThrow(
+        'only_the_scratch',
+      );
+      expect(await names()).toEqual(before);
+    },
+  );
 
   it('keeps its password out of the error of a command', async () => {
     const run = () => execSync(`pg_dump -t absent ${server().url}`, { stdio: 'pipe' });
@@ -220,6 +236,7 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
 
     function replay({ atImport = '', inStart = '', inAction = '', inClose = '' }) {
       const binding = `import { send, startTimer, wake } from './client.ts';
+        import { execSync } from 'node:child_process'; import pg from 'pg';
         import { defineRunningBinding } from 'bisim';
         import { scratchDatabase } from 'bisim/postgres';
         const database = scratchDatabase({ url: process.env.DATABASE_URL, schema: 'CREATE TABLE t ()' });
@@ -258,6 +275,39 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
       const touch = "void (await Promise.all([1, 2].map(() => send('UPDATE notes SET n = 7'))))";
       const { exitCode, all } = await replay({ inStart: external(touch), inClose: touch });
       expect(exitCode, all).toBe(0);
+    });
+
+    describe('whose external store has another database', () => {
+      const spare = {
+        atImport: `let isUsed = false; const use = async () => {
+          const store = new pg.Client(process.env.DATABASE_URL.replace(/postgres$/, 'spare'));
+          if (!isUsed) execSync('createdb --maintenance-db="$DATABASE_URL" spare');
+          isUsed = true;
+          await store.connect(); await store.query('SELECT'); await store.end();
+        }`,
+        inStart: external('use()'),
+      };
+      const spares = () => server().query("SELECT FROM pg_database WHERE datname = 'spare'");
+      afterEach(() => server().query('DROP DATABASE IF EXISTS spare'));
+
+      it.for([
+        ['dropdb', `execSync('dropdb --maintenance-db="$DATABASE_URL" spare')`],
+        ['a statement', "await send('DROP DATABASE IF EXISTS spare WITH (FORCE)')"],
+      ])('lets `close` drop that one by %s', async ([, drop]) => {
+        const { exitCode, all } = await replay({ ...spare, inClose: `if (isUsed) ${drop}` });
+        expect(exitCode, all).toBe(0);
+        expect(await spares()).toEqual([]);
+      });
+
+      it.each([
+        ['a statement', wipe],
+        ['psql', `execSync('psql -Xc "DELETE FROM notes" "$DATABASE_URL"')`],
+      ])('is not opened to %s of `close`', async (_name, write) => {
+        expect(await replay({ ...spare, inClose: `if (isUsed) ${write}` })).toEqual({
+          exitCode: 2,
+          all: expect.stringContaining('it was stopped'),
+        });
+      });
     });
 
     it('may be read by a timer, which is a gap', { tags: 'full' }, async () => {

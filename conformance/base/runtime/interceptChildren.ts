@@ -1,0 +1,87 @@
+/** Lets a guard refuse or change each process and thread that this thread starts. */
+import childProcess, { type ChildProcess } from 'node:child_process';
+import { syncBuiltinESMExports } from 'node:module';
+import workerThreads, { type Worker, type WorkerOptions } from 'node:worker_threads';
+import { wrapMethod } from './wrapMethod.ts';
+
+export interface ChildRequest {
+  /** The program and its arguments. Empty for a thread. */
+  readonly args: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  readonly directory: string;
+  readonly input: string;
+}
+
+/** A child that is running, or the result of one that has ended. */
+type Started = ChildProcess | Worker | { readonly status: number | null };
+/** Starts the child, by default as requested. A thread that shares its environment gets `args` as flags, in place of `env`. */
+export type Start = (changed?: Pick<ChildRequest, 'args' | 'env'>) => Started;
+/** Calls `start` once, or throws. */
+type Launcher = (request: ChildRequest, start: Start) => void;
+
+/** What Node makes of the arguments of any function that starts a process. */
+interface SpawnOptions {
+  readonly args: string[];
+  readonly envPairs?: string[];
+  readonly cwd?: string;
+  readonly input?: string | Buffer;
+}
+
+/**
+ * The exports of `node:child_process` all end in the method `spawn` of one of these objects. A patch of
+ * the exports themselves would miss code that has imported them earlier.
+ */
+function spawners(): object[] {
+  const internals = process as NodeJS.Process & { binding(name: string): object };
+  const { noDeprecation } = process;
+  // Under --pending-deprecation, Node would warn the user of our call.
+  Reflect.set(process, 'noDeprecation', true);
+  try {
+    return [childProcess.ChildProcess.prototype, internals.binding('spawn_sync')];
+  } finally {
+    Reflect.set(process, 'noDeprecation', noDeprecation);
+  }
+}
+
+function interceptProcesses(spawner: object, launch: Launcher): void {
+  wrapMethod(spawner, 'spawn', (self, [given], spawn) => {
+    const options = given as SpawnOptions;
+    const entries = (options.envPairs ?? []).map((pair) => pair.split(/(?<!^)=(.*)/s, 2));
+    const request: ChildRequest = {
+      args: options.args.map(String),
+      env: Object.fromEntries(entries) as NodeJS.ProcessEnv,
+      directory: options.cwd || '.',
+      input: String(options.input ?? ''),
+    };
+    let result: unknown;
+    launch(request, ({ args, env } = request) => {
+      const envPairs = Object.entries(env).map((entry) => entry.join('='));
+      result = spawn({ ...options, args, envPairs });
+      return self instanceof childProcess.ChildProcess ? self : (result as Started);
+    });
+    return result;
+  });
+}
+
+function interceptThreads(launch: Launcher): void {
+  workerThreads.Worker = new Proxy(workerThreads.Worker, {
+    construct(target, [file, options]: [string, WorkerOptions?], newTarget) {
+      const isShared = typeof options?.env === 'symbol';
+      const env = typeof options?.env === 'object' ? options.env : process.env;
+      let worker: Worker | undefined;
+      launch({ args: [], env, directory: '.', input: '' }, (changed) => {
+        const flags = [...(changed?.args ?? []), ...(options?.execArgv ?? [])];
+        const change = isShared ? { execArgv: flags } : { env: changed?.env };
+        const settings = changed ? { ...options, ...change } : options;
+        return (worker = Reflect.construct(target, [file, settings], newTarget) as Worker);
+      });
+      return worker!;
+    },
+  });
+  syncBuiltinESMExports();
+}
+
+export function interceptChildren(launch: Launcher): void {
+  for (const spawner of spawners()) interceptProcesses(spawner, launch);
+  interceptThreads(launch);
+}

@@ -1,0 +1,50 @@
+/**
+ * Node loads this first in each thread that an import or `start` begins, such as a logger's transport.
+ * Such a thread can get invented data through shared memory, so it must judge its own sends.
+ */
+import { basename } from 'node:path';
+import { BroadcastChannel, getEnvironmentData } from 'node:worker_threads';
+import { interceptChildren } from '../runtime/interceptChildren.ts';
+import { covers, serverName } from '../runtime/serverNames.ts';
+import type { SocketAddress } from '../runtime/socketAddress.ts';
+import { watchSends } from '../runtime/watchSends.ts';
+
+export interface ThreadOrder {
+  /** Shared memory. Once the search has begun, it holds the allowed servers in JSON, followed by zeros. */
+  readonly servers: Uint8Array;
+  /** The name of the channel for a `ThreadReport`. */
+  readonly channel: string;
+  /** The line that started the thread. */
+  readonly line: string;
+}
+
+export type ThreadReport = SocketAddress & Pick<ThreadOrder, 'line'>;
+
+const reportMs = 1_000;
+
+function guardThisThread({ servers, channel, line }: ThreadOrder): void {
+  const reports = new BroadcastChannel(channel).unref();
+  const own: SocketAddress[] = [];
+  function judge({ host, port }: SocketAddress): Error | undefined {
+    if (Atomics.load(servers, 0) === 0) return undefined;
+    const text = Buffer.from(servers.subarray(0, servers.indexOf(0))).toString();
+    const allowed = [...own, ...(JSON.parse(text) as SocketAddress[])];
+    if (allowed.some((each) => each.host === 'thread' || covers(each, { host, port })))
+      return undefined;
+    reports.postMessage({ host, port, line } satisfies ThreadReport);
+    // The error may end this thread. Its parent must hear the cause first, or it would report a violation.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, reportMs);
+    return new Error(`Bisim has stopped a send to ${serverName({ host, port })}`);
+  }
+  watchSends({ judge, onListening: (address) => own.push(address) });
+  interceptChildren(({ args: [program] }, start) => {
+    // A thread inherits this guard.
+    const error =
+      program === undefined ? undefined : judge({ host: `process:${basename(program, '.exe')}` });
+    if (error !== undefined) throw error;
+    start();
+  });
+}
+
+const order = getEnvironmentData('bisim.threadOrder') as ThreadOrder | undefined;
+if (order !== undefined) guardThisThread(order);
