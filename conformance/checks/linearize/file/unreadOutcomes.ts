@@ -5,14 +5,14 @@
 import { showValue } from '../../../base/text/showValue.ts';
 import type { MarkedRows } from '../columns.ts';
 import { isHttpError } from '../models/refusals.ts';
-import { isAboutMissingKey, mayHoldOutcome } from './foreign/statuses.ts';
+import { isAboutMissingKey, mayHoldOutcome, reportsError } from './foreign/statuses.ts';
 
 type Mark = MarkedRows['mark'];
 
 interface FieldSurvey {
   /** Set if its name or content is a word for an outcome. */
   wordType?: 'text' | 'other';
-  /** Beyond `valuesMax`, only texts that report an error are added. */
+  /** Beyond `valuesMax`, only values that report an error are added. */
   readonly rowsByValue: Map<unknown, number[]>;
 }
 
@@ -37,7 +37,7 @@ export class UnreadOutcomes {
     const field = this.#fields.get(name)!;
     const { rowsByValue } = field;
     if (!rowsByValue.has(content)) {
-      if (rowsByValue.size > valuesMax && !isErrorText(content)) return;
+      if (rowsByValue.size > valuesMax && !reportsError(name, content)) return;
       rowsByValue.set(content, []);
       if (mayHoldOutcome(name, content))
         field.wordType ??= typeof content === 'string' ? 'text' : 'other';
@@ -62,7 +62,7 @@ export class UnreadOutcomes {
     const values = [...field.rowsByValue.keys()];
     return (['set', 'unset', 'trouble'] as const).flatMap((mark) => {
       const marked = values.filter(
-        (each) => markOf(each, values) === mark && !isAboutMissingKey(name, each),
+        (each) => markOf(name, each, values) === mark && !isAboutMissingKey(name, each),
       );
       if (marked.length === 0) return [];
       const rows = marked.flatMap((each) => field.rowsByValue.get(each)!);
@@ -72,26 +72,25 @@ export class UnreadOutcomes {
   }
 }
 
-const errorWord =
-  /\b(?:err|errors?|exception|fail|failed|failure|timeout|timed out|conflict|reject|rejected|refused|abort|aborted|denied|unavailable|not)\b/i;
-
-/** Also true for `ConditionalCheckFailedException` and `ECONNRESET`. */
-const isErrorText = (content: unknown): boolean =>
-  typeof content === 'string' &&
-  (/^E[A-Z]{5,}$/.test(content) || errorWord.test(content.replaceAll(/_|(?=[A-Z][a-z])/g, ' ')));
+const numberOf = (value: unknown): number | undefined =>
+  typeof value === 'number' || (typeof value === 'string' && /^\d+$/.test(value))
+    ? Number(value)
+    : undefined;
 
 /** The other values of a field decide whether a number is a flag, an HTTP code or a measurement. */
-function markOf(value: unknown, values: readonly unknown[]): Mark | undefined {
-  if (isErrorText(value)) return 'trouble';
+function markOf(name: string, value: unknown, values: readonly unknown[]): Mark | undefined {
+  if (reportsError(name, value)) return 'trouble';
   if (values.length > valuesMax) return undefined;
   if (setWord.test(String(value))) return 'set';
   if (unsetWord.test(String(value))) return 'unset';
-  if (typeof value !== 'number') return undefined;
-  const numbers = values.filter((each) => typeof each === 'number');
-  if (numbers.includes(0) || numbers.every((each) => each === 1))
-    return value === 0 ? 'unset' : 'set';
-  const areHttpCodes =
-    numbers.some((each) => each >= 200 && each <= 204) &&
-    numbers.every((each) => each >= 200 && each < 600);
-  return areHttpCodes && isHttpError(value) ? 'trouble' : undefined;
+  const number = numberOf(value);
+  if (number === undefined) return undefined;
+  if (number === 0) return 'unset';
+  const numbers = values.flatMap((each) => numberOf(each) ?? []);
+  // A client writes 0 if it has got no response.
+  const areHttpCodes = numbers.every((each) => each === 0 || (each >= 200 && each < 600));
+  // Without a success beside it, a number such as 500 may also be a setting of every write.
+  if (areHttpCodes && isHttpError(number))
+    return numbers.some((each) => each >= 200 && each <= 204) ? 'trouble' : 'set';
+  return numbers.includes(0) || numbers.every((each) => each === 1) ? 'set' : undefined;
 }

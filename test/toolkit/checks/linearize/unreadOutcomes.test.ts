@@ -31,6 +31,10 @@ describe.each([
   ['dropped', 'no', 'yes'],
   ['grpc', '0', '9'],
   ['reply', 'OK', 'ECONNREFUSED'],
+  ['http', '', '409'],
+  ['errno', '', '111'],
+  ['lastException', 'none', 'Deadlock'],
+  ['note', 'ok', 'unknown'],
   ['reply', '-', 'ConditionalCheckFailedException'],
 ])('with the column %s', (column, success, failure) => {
   const writes = [`put a ${success}`, `put b ${failure}`];
@@ -66,11 +70,26 @@ describe.each([
 
 it.each([
   ['http', ['put a 200', 'put b 503', 'put c ECONNRESET', 'get b 304']],
+  ['http', ['put a 200', 'put b 409', 'get b 200', 'put c 0']],
   ['landed', ['put a true', 'put b false', 'get b -']],
   ['acked', ['put a true', 'put b false', 'get b true', 'get b false']],
 ])('does not pass a read of a marked write beside other values of %s', async (column, calls) => {
   expect(await verdictOf(column, calls)).toBe('unknown');
 });
+
+it.each([{ http: '409' }, { details: { error: 'busy' } }, { cause: { message: 'conflict' } }])(
+  'does not pass a read of a write with %j',
+  async (fields) => {
+    const records = [
+      { op: 'put', value: 'a' },
+      { op: 'put', value: 'b', ...fields },
+      { op: 'get', result: 'b' },
+    ].map((each, i) => ({ client: 'c', key: 'k', start: 2 * i, end: 2 * i + 1, ...each }));
+    const file = join(folder, 'history.jsonl');
+    writeFileSync(file, records.map((each) => JSON.stringify(each)).join('\n'));
+    expect((await linearizeFiles([file])).verdict).toBe('unknown');
+  },
+);
 
 it('does not pass a read of the only write, which was not applied', async () => {
   expect(await verdictOf('applied', ['put a false', 'get a true'])).toBe('unknown');
@@ -82,6 +101,8 @@ it.each([
   ['from_cache', ['put a false', 'get a true', 'get a false']],
   ['is_write', ['put a true', 'get a false']],
   ['timeout_ms', ['put a 500', 'get a 500']],
+  ['timeout_ms', ['put a 500', 'get a ']],
+  ['referrer', ['put a home', 'get a ', 'put b ']],
   ['latency_ms', ['put a 450', 'get a 20', 'put b 230', 'get b 12']],
   ['is_deleted', ['put a false', 'get a false']],
   ['table', ['put a timeline', 'get a users']],

@@ -1,5 +1,7 @@
 /** The words in which other programs say how an operation ended. */
+import { isObject } from '../../../../base/collections/isObject.ts';
 import { isErrorName } from '../../../../project/binding/operation.ts';
+import { isSuccessWord } from '../../models/resultUse.ts';
 import { normalizeWord } from './eventKinds.ts';
 
 export const statusAliases: Readonly<Record<string, string>> = {
@@ -39,6 +41,21 @@ export const isAboutMissingKey = (name: string, content: unknown): boolean =>
 
 export const wordsOf = (name: string): string[] =>
   name.split(/[\W_]+|(?=[A-Z][a-z])/).map(normalizeWord);
+
+const errorWord =
+  /\b(?:err|errors?|exception|fail|failed|failure|timeout|timed out|conflict|reject|rejected|refused|abort|aborted|denied|unavailable|not|unknown|indeterminate|crashed)\b/i;
+const errorField = /(?:^|_)(?:[Ee]rr|[Ee]xception)|[a-z](?:Error|Exception)/;
+const noError = /^(?:\W*|0|false|f|no|n|none|nil|null|<nil>)$/i;
+
+/** Also true for `ConditionalCheckFailedException`, `ECONNRESET`, and any cause in a field such as `errno`. */
+export function reportsError(name: string, content: unknown): boolean {
+  if (isObject(content))
+    return Object.entries(content).some(([key, part]) => reportsError(`${name}_${key}`, part));
+  if (errorField.test(name)) return !noError.test(String(content)) && !isSuccessWord(content);
+  if (typeof content !== 'string') return false;
+  const words = content.replaceAll(/_|(?=[A-Z][a-z])/g, ' ');
+  return /^E[A-Z]{5,}$/.test(content) || errorWord.test(words);
+}
 
 /** `info` is left out, because it is more often the level of a log line. */
 const isOutcomeWord = (word: string): boolean =>
