@@ -112,51 +112,50 @@ function listed(recordings: readonly Recording[]): string {
   return files.length > 2 ? `${files[0]} and ${files.length - 1} other files` : files.join(' and ');
 }
 
-export function jointReading(
+/** Only logs that a mapping reads may have been rotated. A recording has a header, and continues no other file. */
+export function jointReadings(
   { indexes, mayAllBeOne }: JointRuns,
   runs: readonly (readonly Recording[])[],
-): OtherReading {
+  areMapped: boolean,
+): OtherReading[] {
   const recordings = indexes.flatMap((i) => runs[i]!);
+  const orders = mayAllBeOne && areMapped ? rotationOrders(recordings) : [];
   const files = listed(recordings);
   const text = mayAllBeOne
     ? `${files} pass as separate runs, but no match was found for them as one run`
     : `${files} pass as separate runs, but some of them may be one run`;
-  const mergeAdvice = recordings.some(({ isRenamed }) => isRenamed)
-    ? 'If they are one run, remove the common `process` from the mapping and pass --merge, or join the parts of one log. Otherwise pass --separate.'
-    : 'Pass --merge if they are one run, and --separate if they are not. A "run" in each header says the same.';
   const next = mayAllBeOne
-    ? mergeAdvice
+    ? oneRunAdvice(recordings, orders.length > 0)
     : 'Name the "run" in each header, or pass --separate if each file is a run of its own.';
   const read = (): MergedTrace | undefined => {
     const [run] = mayAllBeOne ? mergeRuns([recordings]) : [];
     // Times in different units put the files in an order that means nothing.
     return run?.gaps?.some(({ id }) => id === 'mixed-clocks') ? undefined : run;
   };
-  return {
+  const merged = {
     indexes,
     read,
     gap: gap('separate-files', text, { next }),
     condition: `${files} are one run`,
     stallMax: jointStallMax,
   };
-}
-
-/** For logs that a mapping reads. A recording has a header, and so continues no other file. */
-export function rotatedReadings(
-  { indexes, mayAllBeOne }: JointRuns,
-  runs: readonly (readonly Recording[])[],
-): OtherReading[] {
-  if (!mayAllBeOne) return [];
-  const logs = indexes.flatMap((i) => runs[i]!);
-  const text = `${listed(logs)} pass as separate runs, but may be parts of one log, and fail one after another`;
-  const next =
-    'If they are parts of one log, join them into one file, oldest first. Pass --separate if they are separate runs, and --merge if they are the processes of one.';
-  const doubt = gap('separate-files', text, { next });
-  return rotationOrders(logs).map((parts) => ({
+  const partsText = `${files} pass as separate runs, but may be parts of one log, and fail one after another`;
+  const rotated = orders.map((parts) => ({
     indexes,
     read: () => mergeRun([joinParts(parts)]),
-    gap: doubt,
+    gap: gap('separate-files', partsText, { next }),
+    condition: `${files} are parts of one log`,
   }));
+  return [merged, ...rotated];
+}
+
+/** A merge of the parts of one log could reorder the lines at their ends, and so avoid a bug. */
+function oneRunAdvice(recordings: readonly Recording[], mayBeRotated: boolean): string {
+  if (mayBeRotated)
+    return 'If they are parts of one log, join them into one file, oldest first. Pass --separate if they are separate runs, and --merge if they are the processes of one.';
+  return recordings.some(({ isRenamed }) => isRenamed)
+    ? 'If they are one run, remove the common `process` from the mapping and pass --merge. Otherwise pass --separate.'
+    : 'Pass --merge if they are one run, and --separate if they are not. A "run" in each header says the same.';
 }
 
 export const isResendingDoubt = ({ id }: Gap): boolean => id === 'repeated-span';

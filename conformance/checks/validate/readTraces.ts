@@ -38,9 +38,8 @@ import { readDecompressed } from '../../base/io/gzip.ts';
 import { decodeText } from '../../base/io/utf8.ts';
 import {
   isResendingDoubt,
-  jointReading,
+  jointReadings,
   repeatedReading,
-  rotatedReadings,
   type OtherReading,
 } from './otherReadings.ts';
 
@@ -111,9 +110,7 @@ export async function readTraces(
   const runs = await readRuns(paths, options, hash);
   const joint = separate ? [] : findJointRuns(runs);
   const traces = mergeRuns(runs);
-  const readings = joint.map((each) => jointReading(each, runs));
-  if (options.map !== undefined)
-    readings.push(...joint.flatMap((each) => rotatedReadings(each, runs)));
+  const readings = joint.flatMap((each) => jointReadings(each, runs, options.map !== undefined));
   if (traces.some(({ gaps }) => gaps?.some(isResendingDoubt))) {
     for (const doubtful of ['resent', 'distinct'] as const) {
       const others = await readRuns(paths, { ...options, doubtful }, hash);
