@@ -47,11 +47,16 @@ export async function findFileToMeasure(
 ): Promise<{ readonly file?: string; readonly gaps: readonly Gap[] }> {
   if (!isStrict(policy) || mode !== 'edges') return { gaps: partialRunGaps(policy) };
   // A value may rely on the test's mocks, so only a file that `verify` runs too can stand for it.
-  const file = path === from ? (await readListing(from)).bindings[0] : path;
+  const file = path === from ? await listedImportOf(from) : path;
   if (file === undefined) return { gaps: [valueGap(binding.name)] };
-  if ((await readListing(file)).hasOthers) return { gaps: partialRunGaps(policy) };
-  const isTested = path !== from || codeClosure(from).files.includes(file);
-  return isTested ? { file, gaps: [] } : { gaps: [valueGap(binding.name)] };
+  const { hasOthers } = await readListing(file);
+  return hasOthers ? { gaps: partialRunGaps(policy) } : { file, gaps: [] };
+}
+
+async function listedImportOf(test: string): Promise<string | undefined> {
+  const { bindings } = await readListing(test);
+  const { files } = codeClosure(test);
+  return bindings.find((path) => files.includes(path));
 }
 
 export function registerCodeCoverageTest(suite: Suite, file: string, from: string): void {

@@ -195,6 +195,7 @@ conformanceSuite({ ...lock, name: 'unlisted' }, options);
       'test/strictCopy.test.ts',
       test.replace('./lockBinding', './copy').split("conformanceSuite('")[0]!,
     );
+    const config = readFileSync(path('bisim.config.ts'), 'utf8');
     const guard = 'if (client === "root") return lock;';
     const source = exampleFiles['src/lock.ts']!;
     write('src/lock.ts', source.replace(/function ask\(.*\n/, `$&  ${guard}\n`));
@@ -204,7 +205,16 @@ conformanceSuite({ ...lock, name: 'unlisted' }, options);
       expect(stderr).toContain('[unmeasured-code] lock was given as a value');
       expect(stderr).toContain('[unmeasured-code] unlisted was given as a value');
       expect(stderr).toContain('[unrun-code] 1 branch of src/lock.ts never ran');
+      // `verify` measures several checks together, but not a copy that the config does not list.
+      replaceInFile(
+        'bisim.config.ts',
+        'specDirectories:',
+        "races: [{ binding: 'test/races.ts' }], specDirectories:",
+      );
+      const { stderr: beside } = await waitForExit(startVitest(['run', 'strictCopy']));
+      expect(beside).toContain('[unmeasured-code] lock was given as a value');
     } finally {
+      write('bisim.config.ts', config);
       for (const name of ['strict.test', 'strictCopy.test', 'copy'])
         rmSync(path(`test/${name}.ts`));
       write('src/lock.ts', source);

@@ -5,5 +5,6 @@ import { hasJava } from '../../../toolkit/tlcPresent.ts';
 import { tokenReturn } from './tokenReturnBinding.ts';
 
 describe.skipIf(!hasJava)('returned tokens', () => {
-  conformanceSuite(tokenReturn, { mode: 'edges' });
+  const accept = { 'unmeasured-code': 'verify measures the protocol with its listed bindings' };
+  conformanceSuite(tokenReturn, { mode: 'edges', gaps: { strict: true, accept } });
 });
