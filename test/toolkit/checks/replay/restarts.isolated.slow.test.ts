@@ -21,6 +21,10 @@ const rewrite = compileFunction('return store.get().then((count) => store.set(co
   filename: 'repository.js',
 });
 
+const load = compileFunction('return store.get().then(String)', ['store'], {
+  filename: 'repository.js',
+});
+
 class Store {
   count = 0;
   get = async (): Promise<number> => this.count;
@@ -77,9 +81,10 @@ const losesUpdate: Action = async (system) => {
   await system.store.set(await system.store.get());
 };
 
-/** Its store calls are made in another file. */
+/** Its store call is made in another file. */
 async function compact(system: System): Promise<void> {
-  await rewrite(system.store);
+  await load(system.store);
+  system.client.isOpen = false;
   system.client = new Client(system.store);
 }
 
@@ -144,9 +149,8 @@ it('runs an action alone that only replaces the instance', async () => {
 });
 
 it('runs an action alone that replaces the instance after another file has made one store call', async () => {
-  const load = compileFunction('return store.get()', ['store'], { filename: 'service.js' });
   const { gaps } = await check(async (system) => {
-    await load(system.store).then(String).then(Number);
+    await load(system.store).then(Number);
     system.client = new Client(system.store);
   });
   expect(gaps).toContainEqual(expect.objectContaining({ id: 'calls-not-overlapped' }));
