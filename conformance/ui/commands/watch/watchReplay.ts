@@ -1,5 +1,8 @@
 /** Implements `bisim replay --watch`. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { sourceName } from '../../../base/io/watchedFiles.ts';
 import { prestartShardWorker } from '../../../checks/replay/shards/shardPool.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import type { ReplayFlags } from '../replay.ts';
@@ -16,11 +19,15 @@ export async function watchReplay(
     const message = '--watch cannot be combined with --save-test or --save-config';
     throw new UsageError('flags', message, 'Save the file in a run without --watch.');
   }
+  const [first = '.'] = words;
+  // The run reports a misspelled file, for which nobody wants to wait.
+  if (sourceName.test(first) && !existsSync(resolve(context.cwd, first)))
+    return runReplay(words, flags, context);
   return watchCode(
     {
       name: 'replay',
       subject: words[0] ?? 'the replay',
-      place: words[0] ?? '.',
+      place: first,
       flags,
       // The search for consequences would delay a failure by seconds.
       run: (each) => runReplay(words, { ...flags, consequences: false }, each),

@@ -91,7 +91,7 @@ describe.skipIf(!hasJava).for(['replay', 'verify'] as const)('%s --watch', (comm
 
   it(
     'survives a syntax error, a deleted file and a missing import, without an ok',
-    deferredIf(command === 'replay'),
+    deferredIf(command === 'verify'),
     async () => {
       const project = createProject({ 'src/helper.ts': 'export const = ;' });
       const watcher = startWatching(project, args);
@@ -119,24 +119,28 @@ describe.skipIf(!hasJava).for(['replay', 'verify'] as const)('%s --watch', (comm
 });
 
 describe.skipIf(!hasJava)('a watcher of code', () => {
-  it('runs the next version of a JavaScript module, which Node would keep', async () => {
-    const version = (value: string) => ({
-      'src/kept.js': `export const written = (c) => ${value};`,
-    });
-    const project = createProject({
-      'src/helper.ts': "export * from './kept.js';",
-      ...version('c'),
-    });
-    const watcher = startWatching(project, commands.replay);
-    const verdicts = [(await watcher.result()).verdict];
-    for (const value of ["'none'", '(', '`${c}`']) {
-      project.write(version(value));
-      verdicts.push((await watcher.result()).verdict);
-    }
-    expect(verdicts).toEqual(['ok', 'FAILED', 'ERROR', 'ok']);
-    watcher.child.kill('SIGTERM');
-    expect(await watcher.exited).toBe(130);
-  });
+  it(
+    'runs the next version of a JavaScript module, which Node would keep',
+    { tags: 'full' },
+    async () => {
+      const version = (value: string) => ({
+        'src/kept.js': `export const written = (c) => ${value};`,
+      });
+      const project = createProject({
+        'src/helper.ts': "export * from './kept.js';",
+        ...version('c'),
+      });
+      const watcher = startWatching(project, commands.replay);
+      const verdicts = [(await watcher.result()).verdict];
+      for (const value of ["'none'", '(', '`${c}`']) {
+        project.write(version(value));
+        verdicts.push((await watcher.result()).verdict);
+      }
+      expect(verdicts).toEqual(['ok', 'FAILED', 'ERROR', 'ok']);
+      watcher.child.kill('SIGTERM');
+      expect(await watcher.exited).toBe(130);
+    },
+  );
 
   it('gives a run nothing of the globals, environment and packages of an earlier one', async () => {
     const use = `import { memory } from 'memory';
