@@ -4,9 +4,9 @@
  *
  * A use is attributed by its asynchronous context, so a binding without a scratch database is not affected:
  *
- * - An instance may not even connect.
+ * - An instance may not even connect, and `close` may send no statement.
  * - `schema` may use the scratch database, since it is not scheduled anyway, and may read others.
- * - An import, the work that it began, and `close` may read. A write in the background gets no answer,
+ * - An import, and the work that it began, may read. A write in the background gets no answer,
  *   because a rejection might end the process.
  * - The calls of an external store may do anything, and open their database to the background work and `close`.
  * - During a job's run, work without any of these contexts counts as that of an import.
@@ -25,6 +25,7 @@ import { currentHost, sharedStores, thread, type StoreHost } from '../runtime/st
 import { isClosing } from '../runtime/storeScopes.ts';
 import type { ChildRights, ChildTarget } from './confinement/childPlan.ts';
 import { collectReports, confineChild, type Parent } from './confinement/children.ts';
+import { commandsOf } from './confinement/commandLine.ts';
 import { LoadedCode } from './confinement/loadedCode.ts';
 import { interceptAddOns } from './confinement/nativeClients.ts';
 import { interceptSockets } from './confinement/sockets.ts';
@@ -68,11 +69,13 @@ const stopperOf =
 const keyOf = ({ host = '', port, database = '' }: Address): string =>
   `${database}:${port ?? /\d*$/.exec(host)![0]}`;
 
-/** The database that a statement or a command line drops, if it does nothing else. */
-function droppedBy(text: string): string | undefined {
-  return /^\s*(?:drop database(?: if exists)?|\S*dropdb(?: [^;&|]*)?) "?([\w.-]+)"?(?: (?:with )?\(force\))?;?\s*$/i.exec(
-    text,
-  )?.[1];
+const dropStatement =
+  /^\s*drop database(?: if exists)? "?([\w.-]+)"?(?: (?:with )?\(force\))?;?\s*$/i;
+
+/** The names of the databases that a child may drop, if it does nothing else. */
+function namesForDropdb({ args }: ChildRequest): readonly string[] {
+  const [command, other] = commandsOf(args);
+  return command?.program === 'dropdb' && other === undefined ? command.words.slice(1) : [];
 }
 
 /** The timers of modules get a hook of their own, because a search soon exhausts the budget of one. */
@@ -205,10 +208,7 @@ export class ConnectionGuard {
 
   #launch(request: ChildRequest, start: Start): void {
     const tenant = this.#findTenant();
-    if (
-      tenant === undefined ||
-      this.#dropsExternalStore(request.args.join(' ').replace(/^\S*sh -c /, ''))
-    )
+    if (tenant === undefined || namesForDropdb(request).some((name) => this.#mayDrop(name)))
       return void start();
     const { code } = tenant;
     const parent: Parent = { ...tenant, noteChild: (child) => code.noteUnguarded(child) };
@@ -225,6 +225,10 @@ export class ConnectionGuard {
 
   get hasScratchDatabase(): boolean {
     return this.#jobCode?.isDeclared === true;
+  }
+
+  get isRunningSchema(): boolean {
+    return this.#migrations.getStore() !== undefined;
   }
 
   get #jobCode(): LoadedCode | undefined {
@@ -247,9 +251,8 @@ export class ConnectionGuard {
   }
 
   /** `close` may drop the database of an external store, and must connect to another for that. */
-  #dropsExternalStore(text: string): boolean {
-    const name = isClosing() ? droppedBy(text) : undefined;
-    return [...this.#externalDatabases].some((key) => key.split(':')[0] === name);
+  #mayDrop(name: string | undefined): boolean {
+    return isClosing() && [...this.#externalDatabases].some((key) => key.split(':')[0] === name);
   }
 
   #decide(use: Use): Answer {
@@ -286,8 +289,9 @@ export class ConnectionGuard {
   #interceptBackground(tenant: Tenant, use: Use): Answer {
     const { code } = tenant;
     if (use.text === undefined || this.#isOfExternalStore(use)) return undefined;
-    if (this.#dropsExternalStore(use.text)) return undefined;
-    if (isClosing()) return allowOnlyReads(use, codeAdvice, stopperOf(tenant, use));
+    if (this.#mayDrop(dropStatement.exec(use.text)?.[1])) return undefined;
+    // Even a query could pass on invented data, in a notification.
+    if (isClosing()) return stopperOf(tenant, use)(connectionRefusal(use, codeAdvice));
     const connection = `a connection${targetText({ database: use.address().database })}`;
     // The code may act on what it has read.
     if (code.isServingActions) code.noteUnguarded(`${connection} outside the binding's calls`);
@@ -308,7 +312,7 @@ export class ConnectionGuard {
     }
     if (isExternalWork() || isToolkitWork(this.#imports)) return undefined;
     const tenant = this.#backgroundTenant();
-    return tenant && { ...tenant, mayRead: true };
+    return tenant && { ...tenant, mayRead: !isClosing() };
   }
 }
 

@@ -14,8 +14,13 @@ export interface ChildRequest {
 
 /** A child that is running, or the result of one that has ended. */
 type Started = ChildProcess | Worker | { readonly status: number | null };
-/** Starts the child, by default as requested. A thread that shares its environment gets `args` as flags, in place of `env`. */
-export type Start = (changed?: Pick<ChildRequest, 'args' | 'env'>) => Started;
+interface Changes extends Partial<Pick<ChildRequest, 'args' | 'env'>> {
+  /** A thread gets `args` as flags of Node, and then inherits none. It gets these too, unless it has its own. */
+  readonly defaultFlags?: readonly string[];
+}
+
+/** Starts the child, by default as requested. A thread that shares its environment keeps it. */
+export type Start = (changes?: Changes) => Started;
 /** Calls `start` once, or throws. */
 type Launcher = (request: ChildRequest, start: Start) => void;
 
@@ -54,7 +59,7 @@ function interceptProcesses(spawner: object, launch: Launcher): void {
       input: String(options.input ?? ''),
     };
     let result: unknown;
-    launch(request, ({ args, env } = request) => {
+    launch(request, ({ args = request.args, env = request.env } = {}) => {
       const envPairs = Object.entries(env).map((entry) => entry.join('='));
       result = spawn({ ...options, args, envPairs });
       return self instanceof childProcess.ChildProcess ? self : (result as Started);
@@ -69,10 +74,11 @@ function interceptThreads(launch: Launcher): void {
       const isShared = typeof options?.env === 'symbol';
       const env = typeof options?.env === 'object' ? options.env : process.env;
       let worker: Worker | undefined;
-      launch({ args: [], env, directory: '.', input: '' }, (changed) => {
-        const flags = [...(changed?.args ?? []), ...(options?.execArgv ?? [])];
-        const change = isShared ? { execArgv: flags } : { env: changed?.env };
-        const settings = changed ? { ...options, ...change } : options;
+      launch({ args: [], env, directory: '.', input: '' }, (changes = {}) => {
+        const { args = [], defaultFlags = [] } = changes;
+        const settings = { ...options };
+        if (args.length > 0) settings.execArgv = [...args, ...(options?.execArgv ?? defaultFlags)];
+        if (changes.env !== undefined && !isShared) settings.env = changes.env;
         return (worker = Reflect.construct(target, [file, settings], newTarget) as Worker);
       });
       return worker!;

@@ -2,7 +2,7 @@
  * Watches what this thread sends over TCP, TLS, HTTP/2, UDP and Unix sockets, whichever library does
  * so. A reply on a socket that the thread has accepted, and the standard streams, are not sends.
  */
-import type { ChildProcess } from 'node:child_process';
+import { ChildProcess } from 'node:child_process';
 import dgram from 'node:dgram';
 import http2 from 'node:http2';
 import { syncBuiltinESMExports } from 'node:module';
@@ -51,8 +51,10 @@ export function watchSends(watcher: SendWatcher): void {
   syncBuiltinESMExports();
 }
 
-/** Reports each message to a child process, and each write to one of its pipes, as `send`. */
-export function watchChild(watcher: SendWatcher, child: ChildProcess, send: Send): void {
+/** Reports each message to a child process, and each write to one of its pipes, as the first of `sends`. */
+export function watchChild(watcher: SendWatcher, child: object, [first]: readonly Send[]): void {
+  if (!(child instanceof ChildProcess) || first === undefined) return;
+  const send = { ...first, socket: child };
   for (const pipe of child.stdio ?? []) if (pipe) openings.set(pipe, send);
   if (child.connected) judgeCalls(watcher, child, 'send', send);
 }

@@ -50,6 +50,12 @@ export function nodeConditions(kind: ImportKind): string[] {
 export const conditionFlags = (): string[] =>
   addedConditions().map((name) => `--conditions=${name}`);
 
+/** The flags of the command line that make a thread load modules as this one does. */
+export const loaderFlags = (): string[] =>
+  Object.keys(options)
+    .filter((name) => !name.startsWith('env-file'))
+    .flatMap((name) => [ofCommandLine[name] ?? []].flat().map((value) => `--${name}=${value}`));
+
 /** The paths and package names of the modules that Node has run before the program. */
 export const preloadedModules = (): string[] =>
   valuesOf('require', 'import', 'loader', 'experimental-loader');

@@ -29,7 +29,6 @@ import {
 } from 'node:worker_threads';
 import { UsageError } from '../errors/usageError.ts';
 import { resolveWorkerPath } from '../installation/bundle.ts';
-import { commandsOf } from '../postgres/confinement/commandLine.ts';
 import { interceptAddOns } from '../postgres/confinement/nativeClients.ts';
 import type { Answer, Use } from '../postgres/confinement/use.ts';
 import { connectionGuard, isToolkitWork } from '../postgres/ownConnections.ts';
@@ -49,6 +48,8 @@ import { commandScope, currentHost } from '../runtime/storeHost.ts';
 import { isClosing } from '../runtime/storeScopes.ts';
 import type { SubjectRuntime } from '../runtime/subjectRuntime.ts';
 import { watchChild, watchSends, type Send, type SendWatcher } from '../runtime/watchSends.ts';
+import { childSends } from './childSends.ts';
+import { loaderFlags } from './nodeOptions.ts';
 import { mayWrapExternalStore } from './scratchImport.ts';
 import type { ThreadOrder, ThreadReport } from './threadGuard.ts';
 
@@ -62,12 +63,7 @@ interface Run {
 }
 
 /** The code `background-send` is for work that no instance has begun, such as a module's timer. */
-function sendError(
-  { declared }: Run,
-  sends: readonly Send[],
-  outcome: string,
-  place = `at ${callerLine(undefined, sends[0]!.site)}`,
-): UsageError {
+function sendError({ declared }: Run, sends: readonly Send[], outcome: string): UsageError {
   const send = sends[0]!;
   const server = serverName(send);
   const servers = new Set([...declared, ...sends].map(serverName));
@@ -78,27 +74,29 @@ function sendError(
   const declaration = `set \`deterministic: { servers: ['${[...servers].join("', '")}'] }\``;
   return new UsageError(
     isBackground ? 'background-send' : 'send',
-    `the code ${isChild(server) && !send.socket ? 'starts' : 'sends to'} ${server} ${place}, which the binding does not declare; ${outcome}`,
+    `the code ${isChild(server) && !send.socket ? 'starts' : 'sends to'} ${server} at ${callerLine(undefined, send.site)}, which the binding does not declare; ${outcome}`,
     isChild(server)
       ? `Bisim cannot see what a child sends, so replace it by a fake. If it reaches nothing real, ${declaration}.`
       : `${remedy} If that server exists only for this test, wrap the client in \`runtime.interleave(client, { external: true })\` before you use it, or ${declaration}.`,
   );
 }
 
+function threadError({ line, ...address }: ThreadReport): UsageError {
+  const server = serverName(address);
+  return new UsageError(
+    'send',
+    `the code ${isChild(server) ? 'uses' : 'sends to'} ${server} in the thread started at ${line}, which the binding does not declare; it was stopped`,
+    `Replace that thread by a fake, or give the logger no transport. If it reaches nothing real, add '${server}' to \`deterministic.servers\`, or 'thread' if that name varies.`,
+  );
+}
+
 /** The guard of databases confines these to the scratch database, and reports them as a gap. */
 const databaseChild = /^process:(psql|pg_\w+|createdb|dropdb)$/;
 
-/** These words of the shell and programs for files send nothing, and start no other program. */
-const localCommand = /^(cd|echo|printf|export|set|unset|exit|true|false|test|\[|fi|done|mkdir|rm)$/;
-
-/** `args` is the command line of a child, which is empty for a thread. */
-function childSends(args: readonly string[]): Send[] {
-  if (args.length === 0) return [{ host: 'thread' }];
-  return commandsOf(args)
-    .filter(({ program, words }) => program !== words[0] || !localCommand.test(program))
-    .map(({ program }) => ({ host: `process:${program || 'sh'}` }))
-    .filter(({ host }) => !(connectionGuard().hasScratchDatabase && databaseChild.test(host)));
-}
+const unconfinedSends = (args: readonly string[]): Send[] =>
+  childSends(args).filter(
+    ({ host }) => !(connectionGuard().hasScratchDatabase && databaseChild.test(host!)),
+  );
 
 /** An action may import a module, which then starts a logger's thread, or needs a compiler's helper. */
 const isLoadingModule = (): boolean =>
@@ -198,21 +196,23 @@ class SendGuard implements SendWatcher {
     throw this.#run.unconfirmed;
   }
 
-  /** Throws once for the sends that were stopped since the last call. */
-  throwIfStopped(): void {
+  /** The first send that was stopped since the last call of `throwIfStopped`. */
+  get stopped(): Error | undefined {
     // A report may not have been delivered yet.
     const report = receiveMessageOnPort(this.#threadReports as never);
     if (report !== undefined) this.#noteReport(report.message as ThreadReport);
-    const stopped = this.#stopped;
+    return this.#stopped;
+  }
+
+  throwIfStopped(): void {
+    const { stopped } = this;
     this.#stopped = undefined;
     if (stopped !== undefined) throw stopped;
   }
 
-  #noteReport({ line, ...address }: ThreadReport): void {
-    const place = `in the thread started at ${line}`;
-    if (this.#run === undefined) return;
-    this.#stopped ??= sendError(this.#run, [address], 'it was stopped', place);
-    this.#run.latest.fail(this.#stopped);
+  #noteReport(report: ThreadReport): void {
+    this.#stopped ??= threadError(report);
+    this.#run?.latest.fail(this.#stopped);
   }
 
   onListening(address: SocketAddress, server: NodeJS.EventEmitter): void {
@@ -246,25 +246,27 @@ class SendGuard implements SendWatcher {
   }
 
   /** Throws to stop the child. */
-  launch({ args, env }: ChildRequest, start: Start): void {
-    if (isToolkitWork(this.#imports)) return void start();
+  launch({ args }: ChildRequest, start: Start): void {
+    const isSchema = connectionGuard().isRunningSchema;
+    if (isToolkitWork(this.#imports) && !isSchema) return void start();
+    const isSetUp = isSchema || this.#isImporting || isLoadingModule();
     const host = currentHost() as SubjectRuntime | undefined;
     const line = args.join('\0');
     const isStarting = host === this.#run?.latest && !host?.hasBegunAction;
-    if (isStarting || this.#isImporting || isLoadingModule()) this.#setUpCommandLines.add(line);
+    if (isStarting || isSetUp) this.#setUpCommandLines.add(line);
     else {
       const mayRepeat = args.length > 0 && (host === undefined ? isClosing() : !host.isInAction);
       const isRepeated = mayRepeat && this.#setUpCommandLines.has(line);
-      const error = this.#judgeAll(isRepeated ? [] : childSends(args));
+      const error = this.#judgeAll(isRepeated ? [] : unconfinedSends(args));
       if (error !== undefined) throw error;
     }
-    const isOwnThread = args.length === 0 && !isExternalWork();
-    const child = start(isOwnThread ? this.#guardedThread(env) : undefined);
-    const [send] = childSends(args);
-    if (child instanceof ChildProcess && send) watchChild(this, child, { ...send, socket: child });
+    // A thread that an external store starts is a part of it, unless a module such as a logger does so.
+    const isGuardedThread = args.length === 0 && (isSetUp || !isExternalWork());
+    const child = start(isGuardedThread ? this.#guardedThread() : undefined);
+    watchChild(this, child, unconfinedSends(args));
   }
 
-  #guardedThread(env: NodeJS.ProcessEnv): Parameters<Start>[0] {
+  #guardedThread(): Parameters<Start>[0] {
     const order: ThreadOrder = {
       servers: this.#threadServers,
       channel: this.#threadReports.name,
@@ -273,8 +275,7 @@ class SendGuard implements SendWatcher {
     setEnvironmentData('bisim.threadOrder', order);
     // A thread that evaluates a string ignores `--import`.
     const guard = resolveWorkerPath('./threadGuard.js', import.meta.url);
-    const NODE_OPTIONS = `--require=${JSON.stringify(guard)} ${env['NODE_OPTIONS'] ?? ''}`;
-    return { args: ['--require', guard], env: { ...env, NODE_OPTIONS } };
+    return { args: ['--require', guard], defaultFlags: loaderFlags() };
   }
 
   get #isImporting(): boolean {
@@ -296,12 +297,8 @@ class SendGuard implements SendWatcher {
     if (this.#ownServers.has(name) || declared.some((each) => covers(each, send))) return true;
     if (this.#isImporting) return true;
     const isSetUp = host !== undefined && isSettingUp(host);
-    if (socket instanceof ChildProcess) {
-      // If the binding can reach a server, the child may be that server, which a message ends.
-      const isEnding = isClosing() || host?.hasBegunStop === true;
-      const hasServer = latest.hasExternalStore || declared.length > 0;
-      return isSetUp || (isEnding && hasServer) || isLoadingModule();
-    }
+    if (socket instanceof ChildProcess)
+      return isSetUp || connectionGuard().isRunningSchema || isLoadingModule();
     if (isSetUp) {
       const wasServing = host.hasBegunAction;
       this.#setUpSockets.set(socket, () => isSettingUp(host) && host.hasBegunAction === wasServing);

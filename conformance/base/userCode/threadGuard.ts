@@ -2,12 +2,12 @@
  * Node loads this first in each thread that an import or `start` begins, such as a logger's transport.
  * Such a thread can get invented data through shared memory, so it must judge its own sends.
  */
-import { basename } from 'node:path';
 import { BroadcastChannel, getEnvironmentData } from 'node:worker_threads';
 import { interceptChildren } from '../runtime/interceptChildren.ts';
 import { covers, serverName } from '../runtime/serverNames.ts';
 import type { SocketAddress } from '../runtime/socketAddress.ts';
-import { watchSends } from '../runtime/watchSends.ts';
+import { watchChild, watchSends, type SendWatcher } from '../runtime/watchSends.ts';
+import { childSends } from './childSends.ts';
 
 export interface ThreadOrder {
   /** Shared memory. Once the search has begun, it holds the allowed servers in JSON, followed by zeros. */
@@ -36,13 +36,16 @@ function guardThisThread({ servers, channel, line }: ThreadOrder): void {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, reportMs);
     return new Error(`Bisim has stopped a send to ${serverName({ host, port })}`);
   }
-  watchSends({ judge, onListening: (address) => own.push(address) });
-  interceptChildren(({ args: [program] }, start) => {
-    // A thread inherits this guard.
-    const error =
-      program === undefined ? undefined : judge({ host: `process:${basename(program, '.exe')}` });
-    if (error !== undefined) throw error;
-    start();
+  const watcher: SendWatcher = { judge, onListening: (address) => own.push(address) };
+  watchSends(watcher);
+  interceptChildren(({ args }, start) => {
+    // A thread inherits this guard with Node's flags.
+    const sends = args.length === 0 ? [] : childSends(args);
+    for (const send of sends) {
+      const error = judge(send);
+      if (error !== undefined) throw error;
+    }
+    watchChild(watcher, start(), sends);
   });
 }
 

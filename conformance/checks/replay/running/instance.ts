@@ -126,7 +126,7 @@ export class InstanceFactory<S> {
       // The instance may still come up later, and must then be stopped.
       if (isAbandoned && isPromise(startResult))
         startResult.then((subject) => binding.stop?.(subject)).then(undefined, () => undefined);
-      throw toCallError('start', error);
+      throw toCallError('start', sendGuard?.stopped ?? error);
     } finally {
       recordEnd?.();
       endStart?.();

@@ -292,6 +292,15 @@ describe('a child that was started before the first action', () => {
       'sends to process:node at shop.mjs:8',
     ],
     [
+      'a message of stop, although another program is declared',
+      {
+        start: `globalThis.child ??= ${relay('process.once("message"')}`,
+        sell: `${sale} shop.hasSold = true;`,
+        fields: `deterministic: { servers: ['process:git'] }, stop: ({ hasSold }) => void (hasSold && child.send('sold')), close: () => void globalThis.child?.kill(),`,
+      },
+      'sends to process:node at shop.mjs:6',
+    ],
+    [
       'the request of a thread',
       byTransport(
         `${report} + '.catch((error) => new Promise(() => process.nextTick(() => { throw error; })))'`,
@@ -305,7 +314,7 @@ describe('a child that was started before the first action', () => {
         '',
         'SHARE_ENV',
       ),
-      'starts process:node in the thread started at shop.mjs:5',
+      'uses process:node in the thread started at shop.mjs:5',
     ],
   ])('passes nothing on: %s', async (_, parts, text) => {
     const { exitCode, all } = await replay(parts);
@@ -314,24 +323,18 @@ describe('a child that was started before the first action', () => {
     expect(exitCode).toBe(2);
   });
 
+  it('may be a thread under an option of Node that no thread may be given', async () => {
+    const { top, ...parts } = byTransport('"Promise.resolve()"');
+    const option = "process.env.NODE_OPTIONS += ' --use-openssl-ca';";
+    const { exitCode, all } = await replay({ ...parts, top: `${option} ${top}` });
+    expect(exitCode, all).toBe(0);
+  });
+
   it('may be a thread that sends to a server in `servers`', async () => {
     const servers = 'deterministic: { servers: ["localhost:" + ports.web] },';
     const { exitCode, all } = await replay(byTransport(report, servers));
     expect(exitCode, all).toBe(0);
     expect(received).toContain('/sold');
-  });
-
-  it('may be the server of an external store, which close ends by a message', async () => {
-    const { exitCode, all } = await replay({
-      top: `const code = "const server = net.createServer((s) => s.on('error', () => {}).end('ok')).listen(0, '127.0.0.1', () => process.send(server.address().port)); process.on('message', () => process.exit())";
-        let child, port;`,
-      start: `child ??= spawn(process.execPath, ['-e', code], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
-        shop.store = runtime.interleave({ open: async () => void (port ??= (await once(child, 'message'))[0]), put: () => ask(port, 'put') }, { external: true });
-        await shop.store.open()`,
-      sell: `${sale} await shop.store.put();`,
-      fields: "close: () => void child?.send('quit'),",
-    });
-    expect(exitCode, all).toBe(0);
   });
 });
 

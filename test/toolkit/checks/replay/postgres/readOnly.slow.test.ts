@@ -291,7 +291,7 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
       afterEach(() => server().query('DROP DATABASE IF EXISTS spare'));
 
       it.for([
-        ['dropdb', `execSync('dropdb --maintenance-db="$DATABASE_URL" spare')`],
+        ['dropdb', `execSync('dropdb --maintenance-db="$DATABASE_URL" spare -f')`],
         ['a statement', "await send('DROP DATABASE IF EXISTS spare WITH (FORCE)')"],
       ])('lets `close` drop that one by %s', async ([, drop]) => {
         const { exitCode, all } = await replay({ ...spare, inClose: `if (isUsed) ${drop}` });
@@ -301,6 +301,7 @@ describe.skipIf(!hasPostgres)(`another database ${needsPostgres}`, () => {
 
       it.each([
         ['a statement', wipe],
+        ['a query', `await send("SELECT pg_notify('sales', 'invented')")`],
         ['psql', `execSync('psql -Xc "DELETE FROM notes" "$DATABASE_URL"')`],
       ])('is not opened to %s of `close`', async (_name, write) => {
         expect(await replay({ ...spare, inClose: `if (isUsed) ${write}` })).toEqual({
