@@ -1,23 +1,41 @@
 /** Lists the files of which a program may consist if Bisim cannot follow its imports. */
-import { readdirSync, type Dirent } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, realpathSync, statSync, type Dirent } from 'node:fs';
+import { dirname, join } from 'node:path';
 
-/** These hold packages or what a build has written. */
-const foreignFolder = /^(?:\..*|node_modules|target|build|venv|vendor)$/;
+/** These hold only installed packages, or what a compiler has written. */
+const foreignFolder = /^(?:\..*|node_modules|target|venv)$/;
 
 /** The files with such a name, at any depth, and the folders that were searched for them. */
 export function findUnder(root: string, name: RegExp): Record<'files' | 'folders', string[]> {
   const files: string[] = [];
   const folders = [root];
+  const linked = new Set<string>();
   // Each folder may add to this list.
   for (const folder of folders) {
     for (const entry of entriesOf(folder)) {
       const path = join(folder, entry.name);
-      if (entry.isDirectory() && !foreignFolder.test(entry.name)) folders.push(path);
-      else if (!entry.isDirectory() && name.test(entry.name)) files.push(path);
+      const isFolder = entry.isDirectory() || (entry.isSymbolicLink() && isNewFolder(path, linked));
+      if (isFolder && !foreignFolder.test(entry.name)) folders.push(path);
+      else if (!isFolder && name.test(entry.name)) files.push(path);
     }
   }
   return { files, folders };
+}
+
+/** Links may form a cycle. */
+function isNewFolder(link: string, linked: Set<string>): boolean {
+  try {
+    return statSync(link).isDirectory() && linked.size < linked.add(realpathSync(link)).size;
+  } catch {
+    return false;
+  }
+}
+
+/** The folders that contain these files, directly or not, and in which Node looks for packages. */
+export function foldersAbove(files: readonly string[]): string[] {
+  const folders = new Set(files.map((file) => dirname(file)));
+  for (const folder of folders) folders.add(dirname(folder));
+  return [...folders].sort();
 }
 
 function entriesOf(folder: string): Dirent[] {

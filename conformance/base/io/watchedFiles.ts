@@ -1,168 +1,224 @@
 /**
  * Detects edits by polling. Unlike file system events, this survives an editor's save by renaming, a
  * replaced directory, symbolic links and container mounts.
+ *
+ * Sources are compared by content in every poll. There may be thousands of other files, such as data
+ * and installed packages, so those are polled in turns.
+ *
+ * Invariant: a change outdates a run unless that run was seen to make it, or it recurs in run after
+ * run, as the write of a child process does. A source with new content never counts as recurring.
  */
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, realpathSync, statSync, type Stats } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { inspect, type FileStamp } from './fileStamp.ts';
+import { foldersAbove } from './projectFiles.ts';
 
-interface Version {
-  /** Changes whenever the path is edited, replaced or removed. */
-  readonly stamp: string;
-  /** Stays the same if a file is saved unchanged. */
-  readonly content: string;
+interface Entry extends FileStamp {
+  /** Present for a source. */
+  readonly hash: string | undefined;
 }
 
-/** An adapter's run may write compiled files beside these. */
-export const sourceName: RegExp =
-  /\.(?:[cm]?[jt]sx?|py|go|rs|java|kt|scala|clj|[cf]s|rb|php|pl|lua|exs?|erl|hs|ml|c|cc|cpp|h|hpp|zig|swift|dart|jl|sh|sql)$/;
-/** The files whose appearance in a folder can change a result, unlike an editor's temporary ones. */
-const isInputName = (name: string): boolean =>
-  !/^[.#]/.test(name) && (sourceName.test(name) || /\.(?:json|tla|cfg)$/.test(name));
-/** A run may write JSON of its own each time, and would then always outdate itself. */
-const dataName = /^(?!tsconfig|package\.|models\.).*\.json$/;
-/** A larger file counts as edited whenever it is saved. */
-const hashedBytesMax = 16 << 20;
+/** A source that is rewritten with its old content may have had another when the run read it. */
+type Cause = 'edit' | 'rewrite' | 'unknown';
+
+/** For how many runs in a row a change can outdate them. */
+const repeatsMax: Readonly<Record<Cause, number>> = { edit: Infinity, rewrite: 1, unknown: 4 };
+const pathsPerPoll = 200;
 /** The time of a change comes from a clock that may lag by this much. */
 const clockLagMs = 20;
 
-function statsOf(path: string): Stats | undefined {
+function hashOf(path: string): string | undefined {
   try {
-    return statSync(path);
+    // A link may now lead to another package with the same package.json.
+    return createHash('sha256').update(realpathSync(path)).update(readFileSync(path)).digest('hex');
   } catch {
     return undefined;
   }
 }
 
-const stampOf = (stats: Stats | undefined): string =>
-  stats === undefined ? 'missing' : `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
-
-function inputNamesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder).filter(isInputName);
-  } catch {
-    return [];
-  }
-}
-
-function versionOf(path: string, stats: Stats | undefined): Version {
-  const stamp = stampOf(stats);
-  if (stats?.isDirectory()) {
-    const names = inputNamesIn(path).filter((name) => !dataName.test(name));
-    return { stamp, content: names.sort().join('/') };
-  }
-  if (!stats?.isFile() || stats.size > hashedBytesMax) return { stamp, content: stamp };
-  try {
-    // A link may now lead to another package with the same package.json.
-    const hash = createHash('sha256').update(realpathSync(path)).update(readFileSync(path));
-    return { stamp, content: hash.digest('base64') };
-  } catch {
-    return { stamp, content: stamp };
-  }
-}
+const keyOf = ({ view, path, names }: FileStamp): string => (names ? `${view} ${path}` : path);
 
 export class WatchedFiles {
-  readonly #versions = new Map<string, Version>();
-  readonly #changed = new Set<string>();
+  /** An entry stays even if later runs do not read it, because they may have failed before that. */
+  readonly #entries = new Map<string, Entry>();
+  readonly #sources = new Set<string>();
+  #unpolled: string[] = [];
+  /** The time of day at which the current run began, or infinity between runs. */
+  #startMs = Infinity;
+  readonly #changes = new Map<string, Cause>();
+  /** The changed files that are older than the run, and so are not its temporary ones. */
+  readonly #lasting = new Set<string>();
+  readonly #written = new Set<string>();
+  readonly #removed = new Set<string>();
+  #repeats = new Map<string, number>();
   #wasEdited = false;
-  #isReading = false;
-  /** The time of day from which a run may have read the files, or infinity between runs. */
-  #readFromMs = Infinity;
-  /** The files that were written during this run, and the one before, but have their old content. */
-  #rewritten = new Set<string>();
-  #rewrittenBefore = new Set<string>();
 
-  get paths(): string[] {
-    return [...this.#versions.keys()];
+  get hasSources(): boolean {
+    return this.#sources.size > 0;
   }
 
-  has(path: string): boolean {
-    return this.#versions.has(path);
+  /** Whether the latest runs have all been outdated by one change, which they may have made. */
+  get isRecurring(): boolean {
+    return [...this.#repeats.values()].some((count) => count > 1);
   }
 
-  /** The paths that have changed since `beginReading`, as far as the last scan has seen. */
-  get changed(): ReadonlySet<string> {
-    return this.#changed;
+  /** The paths that outdate the current or latest run, as far as the scans have seen. */
+  get changed(): string[] {
+    const isRunning = this.#startMs < Infinity;
+    return this.#foreignChanges()
+      .filter((path) => !isRunning || (this.#lasting.has(path) && this.#mayOutdate(path)))
+      .toSorted();
   }
 
-  /**
-   * For a folder, watches the names of its files. Call this before reading the files, so that an edit
-   * during the load is seen, or between `beginReading` and `endReading`.
-   */
+  /** For sources that are read unobserved, and may have been read since the run began. */
   add(paths: Iterable<string>): void {
+    this.#add(paths, true);
+  }
+
+  /** The same for other files. */
+  addData(paths: Iterable<string>): void {
+    this.#add(paths, false);
+  }
+
+  /** `changeMs` is that of a `FileStamp`. */
+  isOlderThanRun(changeMs: number): boolean {
+    return changeMs > 0 && changeMs < this.#startMs;
+  }
+
+  #add(paths: Iterable<string>, areSources: boolean): void {
     for (const path of paths) {
-      if (this.#versions.has(path)) continue;
-      const stats = statsOf(path);
-      this.#versions.set(path, versionOf(path, stats));
+      const now = inspect(path, 'inputs');
+      const isNew = !this.#entries.has(keyOf(now));
+      this.noteRead(now, areSources);
       // A time in the future comes from the clock of another machine.
-      const isRecent =
-        stats?.isFile() &&
-        stats.ctimeMs >= this.#readFromMs - clockLagMs &&
-        stats.ctimeMs <= Date.now() + 1;
-      if (isRecent) this.#changed.add(path);
+      const isRecent = now.changeMs >= this.#startMs - clockLagMs && now.changeMs <= Date.now() + 1;
+      if (!isNew || !isRecent || now.names !== undefined) continue;
+      this.#changes.set(path, 'unknown');
+      if (areSources) this.#lasting.add(path);
     }
   }
 
-  /**
-   * Also watches the files of a load that failed. That load may need a file that does not exist
-   * yet, so the directories of all files are watched too.
-   */
+  /** That load may need a file that does not exist yet, so the folders of all files are watched too. */
   addFromFailedLoad(failedLoad: WatchedFiles): void {
-    for (const [path, version] of failedLoad.#versions) this.#versions.set(path, version);
-    const files = this.paths.filter((path) => statsOf(path)?.isDirectory() !== true);
-    this.add(files.map((file) => dirname(file)));
+    for (const entry of failedLoad.#entries.values()) this.#put(entry);
+    const files = [...this.#entries.values()].filter(({ names }) => names === undefined);
+    this.add(files.map(({ path }) => dirname(path)));
   }
 
-  /** Returns whether any content differs from that of the previous scan. */
-  scan(): boolean {
-    let isEdited = false;
-    for (const [path, known] of this.#versions) {
-      const stats = statsOf(path);
-      if (stampOf(stats) === known.stamp) continue;
-      // A run may put a temporary file in a folder, so only the names at its end count.
-      if (stats?.isDirectory() && this.#isReading) continue;
-      const version = versionOf(path, stats);
-      this.#versions.set(path, version);
-      const isSame = version.content === known.content;
-      if (isSame && !(stats?.isFile() && this.#mayBeUndoneEdit(path))) continue;
-      this.#changed.add(path);
-      isEdited = true;
-    }
-    return isEdited;
+  /** `read` was taken just before the run read the path. */
+  noteRead(read: FileStamp, isSource: boolean): void {
+    const known = this.#entries.get(keyOf(read));
+    if (known !== undefined) this.#compare(known, read);
+    if (known === undefined || (isSource && !this.#sources.has(read.path)))
+      this.#put({ ...read, hash: isSource ? hashOf(read.path) : undefined });
   }
 
-  /**
-   * A run may have read an edit that was undone before the next scan. But a file that is rewritten in
-   * one run after another is generated by the run, which could otherwise never end.
-   */
-  #mayBeUndoneEdit(path: string): boolean {
-    if (this.#readFromMs === Infinity) return false;
-    this.#rewritten.add(path);
-    return !this.#rewrittenBefore.has(path);
+  noteChange(kind: 'write' | 'remove', path: string): void {
+    if (kind === 'remove') this.#removed.add(path);
+    else for (const each of [path, ...foldersAbove([path])]) this.#written.add(each);
   }
 
-  /** Forgets the changes so far, because a run begins. */
-  beginReading(): void {
-    this.#changed.clear();
-    this.#isReading = true;
-    this.#readFromMs = Date.now();
+  beginRun(): void {
+    this.#startMs = Date.now();
+    this.#changes.clear();
+    this.#lasting.clear();
   }
 
-  endReading(): void {
-    this.#isReading = false;
+  /** Returns the recurring changes that no longer outdate a run, but may have been edits. */
+  endRun(): string[] {
     this.scan();
-    this.#readFromMs = Infinity;
-    this.#rewrittenBefore = this.#rewritten;
-    this.#rewritten = new Set();
+    const foreign = this.#foreignChanges();
+    const recurring = foreign.filter((path) => !this.#mayOutdate(path));
+    const doubtful = recurring.filter((path) => this.#changes.get(path) === 'unknown');
+    const keys = foreign
+      .filter((path) => this.#changes.get(path) !== 'edit')
+      .map((path) => this.#repeatKeyOf(path));
+    this.#repeats = new Map(keys.map((key) => [key, (this.#repeats.get(key) ?? 0) + 1]));
+    const outdating = new Set(foreign.filter((path) => !recurring.includes(path)));
+    for (const path of this.#changes.keys()) {
+      if (this.#isTemporary(path)) this.#entries.delete(path);
+      if (!outdating.has(path)) this.#changes.delete(path);
+    }
+    this.#startMs = Infinity;
+    this.#written.clear();
+    this.#removed.clear();
+    return doubtful;
   }
 
-  /**
-   * Returns true once files have changed and then stayed the same for one poll. The delay is needed
-   * because editors save a file in several steps.
-   */
+  /** Returns whether anything differs from the previous scan. */
+  scan(keys: Iterable<string> = this.#entries.keys()): boolean {
+    const entries = [...keys].flatMap((key) => this.#entries.get(key) ?? []);
+    return entries.filter((each) => this.#compare(each, inspect(each.path, each.view))).length > 0;
+  }
+
+  /** Scans the sources, and the next few other paths. */
+  scanSome(): boolean {
+    if (this.#unpolled.length === 0) this.#unpolled = [...this.#entries.keys()];
+    const keys = [...this.#sources, ...this.#unpolled.splice(0, pathsPerPoll)];
+    // A run may put a temporary file in a folder, so only the names at its end count.
+    const isRunning = this.#startMs < Infinity;
+    return this.scan(
+      keys.filter((key) => !isRunning || this.#entries.get(key)?.names === undefined),
+    );
+  }
+
+  /** True once files have changed and then stayed the same for one poll, since editors save in several steps. */
   poll(): boolean {
     const wasEdited = this.#wasEdited;
     this.#wasEdited = this.scan();
     return wasEdited && !this.#wasEdited;
   }
+
+  #put(entry: Entry): void {
+    this.#entries.set(keyOf(entry), entry);
+    if (entry.hash !== undefined) this.#sources.add(entry.path);
+  }
+
+  #compare(known: Entry, now: FileStamp): boolean {
+    const { path } = known;
+    const paths = changedPaths(known, now);
+    if (paths.length === 0) return false;
+    const isSource = this.#sources.has(path);
+    const hash = isSource ? hashOf(path) : undefined;
+    this.#entries.delete(keyOf(known));
+    this.#put({ ...now, hash });
+    const cause = !isSource ? 'unknown' : hash === known.hash ? 'rewrite' : 'edit';
+    if (this.#startMs === Infinity) {
+      if (cause === 'rewrite') return false;
+      for (const each of paths) this.#repeats.delete(each);
+    }
+    if (isSource || this.isOlderThanRun(known.changeMs)) this.#lasting.add(path);
+    for (const each of paths)
+      if (this.#changes.get(each) !== 'edit') this.#changes.set(each, cause);
+    return true;
+  }
+
+  #foreignChanges(): string[] {
+    const isRemoved = (path: string): boolean =>
+      [path, ...foldersAbove([path])].some((each) => this.#removed.has(each));
+    return [...this.#changes.keys()].filter((path) => !this.#written.has(path) && !isRemoved(path));
+  }
+
+  #isTemporary(path: string): boolean {
+    return !this.#lasting.has(path) && !existsSync(path);
+  }
+
+  /** A child's temporary file may have another name in each run. */
+  #repeatKeyOf(path: string): string {
+    return this.#isTemporary(path) ? '' : path;
+  }
+
+  #mayOutdate(path: string): boolean {
+    return (this.#repeats.get(this.#repeatKeyOf(path)) ?? 0) < repeatsMax[this.#changes.get(path)!];
+  }
+}
+
+/** For a folder, these are the entries that it has gained or lost. */
+function changedPaths(known: FileStamp, now: FileStamp): string[] {
+  if (known.stamp !== now.stamp) return [known.path];
+  if (known.names === undefined) return [];
+  const [before, after] = [new Set(known.names), new Set(now.names)];
+  const names = [...before, ...after].filter((name) => before.has(name) !== after.has(name));
+  return names.map((name) => join(known.path, name));
 }

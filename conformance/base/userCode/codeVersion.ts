@@ -8,15 +8,16 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashFiles, hashParts, stampFiles } from '../cache/contentHash.ts';
 import { hashToolkitSources } from '../installation/toolkitHash.ts';
+import { foldersAbove } from '../io/projectFiles.ts';
 import { codeClosure, isKeptByNode, isProjectFile, type CodeClosure } from './codeClosure.ts';
-import { foldersAbove, listPackages } from './installedPackages.ts';
+import { listPackages } from './installedPackages.ts';
 import { preloadedFiles } from './resolveImport.ts';
 import { buildInputs } from './sourceMap.ts';
 
 export interface CodeVersion {
   /**
    * Covers the content of the files and packages, how they are compiled, the environment variables that
-   * the files name, the toolkit and Node.
+   * the files name, those of the time zone and the locale, the toolkit and Node.
    */
   readonly hash: string;
   readonly stamp: string;
@@ -45,9 +46,9 @@ function namedVariables(files: readonly string[]): string[] {
   const words = files
     .map((path) => readFileSync(path))
     .filter((bytes) => bytes.includes('env'))
-    .flatMap((bytes) => bytes.toString('latin1').match(/\b[A-Z]\w+/g) ?? []);
-  return [...new Set(words)]
-    .filter((name) => name in process.env)
+    .flatMap((bytes) => bytes.toString('latin1').match(/\b[A-Za-z]\w+/g) ?? []);
+  return [...new Set(['TZ', 'LANG', 'LC_ALL', ...words])]
+    .filter((name) => Object.hasOwn(process.env, name))
     .map((name) => `${name}=${process.env[name]}`);
 }
 

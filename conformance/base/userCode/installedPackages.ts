@@ -14,13 +14,6 @@ export function findPackage(folder: string, specifier: string): string | undefin
   return folder === dirname(folder) ? undefined : findPackage(dirname(folder), specifier);
 }
 
-/** The folders that contain these files, directly or not, and in which Node looks for packages. */
-export function foldersAbove(files: readonly string[]): string[] {
-  const folders = new Set(files.map((file) => dirname(file)));
-  for (const folder of folders) folders.add(dirname(folder));
-  return [...folders].sort();
-}
-
 /** A string in a package.json. Undefined if the file is missing or malformed, which Node reports. */
 export function readManifestField(
   path: string,

@@ -6,6 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { hashParts, stampFiles } from '../../base/cache/contentHash.ts';
+import { inspect } from '../../base/io/fileStamp.ts';
 import { portablePath } from '../../base/io/portablePath.ts';
 import type { CodeClosure } from '../../base/userCode/codeClosure.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
@@ -39,6 +40,15 @@ export class ChangedFiles {
     this.#paths = [...new Set(paths)];
     this.#stamp = stampFiles(this.#paths);
     this.#hashes = this.#paths.map(hashOf);
+  }
+
+  /** For files that were read before this object was created, and after `sinceMs`, a time of day. */
+  noteEditsSince(sinceMs: number, paths: readonly string[]): void {
+    for (const path of paths) {
+      const { changeMs } = inspect(path, 'presence');
+      // A time in the future comes from the clock of another machine.
+      if (changeMs > sinceMs && changeMs <= Date.now()) this.#changed.add(path);
+    }
   }
 
   gaps(root: string): Gap[] {

@@ -1,7 +1,7 @@
 /** Lists the sources on which the result of a `verify` run depends. Of an adapter, only `code` names any. */
 import { resolve } from 'node:path';
 import { findUnder } from '../../base/io/projectFiles.ts';
-import { sourceName } from '../../base/io/watchedFiles.ts';
+import { sourceName } from '../../base/io/fileStamp.ts';
 import { codeClosure } from '../../base/userCode/codeClosure.ts';
 import { filesAndSettingsOf } from '../../project/config/changedFiles.ts';
 import type { Project } from '../../project/config/project.ts';
@@ -30,7 +30,7 @@ export function selectedSources(
     ...(request.record ? [] : (project.settingsFiles ?? [])),
     ...models.flatMap(({ cfg, closure }) => [cfg, ...closure.files]),
     ...models.flatMap(({ binding }) => (binding ? filesAndSettingsOf(binding.closure) : [])),
-    ...adapterCode.flatMap((folder) => findUnder(resolve(root, folder), sourceName).files),
+    ...adapterCode.flatMap((folder) => adapterSources(resolve(root, folder))),
     ...specs.flatMap(({ cfg, module }) => [
       cfg,
       ...filesOf(() => specClosure(module, libraries).files),
@@ -38,6 +38,12 @@ export function selectedSources(
     ...entries.flatMap((path) => filesOf(() => filesAndSettingsOf(codeClosure(path)))),
   ];
 }
+
+/** An adapter's command may begin with a build, which writes scripts. */
+const adapterSources = (folder: string): string[] =>
+  findUnder(folder, sourceName).files.filter(
+    (path) => !/[\\/](?:build|dist)[\\/]/.test(path.slice(folder.length)),
+  );
 
 function filesOf(list: () => readonly string[]): readonly string[] {
   try {

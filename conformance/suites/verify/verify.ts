@@ -94,6 +94,7 @@ export async function verifyProject(
   listener: VerifyListener,
 ): Promise<VerifiedProject> {
   const startMs = performance.now();
+  const loadedSinceMs = Date.now() + 1;
   rejectInvalidOptions('verify', { parallel: options.parallel });
   const transpileCacheFolder = cacheFolder('transpiled');
   const config = findConfig(options.from, options.config);
@@ -108,6 +109,7 @@ export async function verifyProject(
     project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
   );
   const changedFiles = new ChangedFiles(selectedSources(project, config, options));
+  changedFiles.noteEditsSince(loadedSinceMs, [config, ...(project.settingsFiles ?? [])]);
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   const releaseParser = keepParser();
   try {

@@ -13,6 +13,7 @@ import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { exportXml } from '../../../tla/spec/loadSpec.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import type { CheckFlags } from '../check.ts';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 import { reportingFlagModels } from '../flagModels.ts';
@@ -30,13 +31,14 @@ export async function runWatch(
 ): Promise<Outcome> {
   budgetOfFlags(flags);
   rejectConflictingFlags(flags);
+  const watched = new WatchedFiles();
   let models: readonly FoundSpec[] = [];
   const check = async (each: WatchedRun): Promise<Outcome> => {
     const cfgs = flags.config ?? [undefined];
     models = await Promise.all(cfgs.map((cfg) => findSpec(specRequest(spec, cfg, flags, each))));
     const paths = models.flatMap((model) => [...modelSources(model), ...model.libraryPaths]);
     // A new file in one of their folders may be the module that a name means.
-    each.watch([...paths, ...paths.map((path) => dirname(path))]);
+    watched.add([...paths, ...paths.map((path) => dirname(path))]);
     const print = (text: string): void => each.print(terminalText(text));
     return runCheck(spec, flags, each, { isWhole: true, isShared: true, print });
   };
@@ -50,7 +52,7 @@ export async function runWatch(
   };
   const warmUp = (): Promise<void> => startParser(models[0], flags, context.signal);
   const heading = '\nResult:\n';
-  const command = { name: 'check', subject: spec, flags, run, heading, warmUp };
+  const command = { name: 'check', subject: spec, flags, run, watched, heading, warmUp };
   isolateConfigs();
   const releaseParser = keepParser();
   return watchCommand(command, context).finally(releaseParser);

@@ -5,11 +5,12 @@
 import { subscribe } from 'node:diagnostics_channel';
 import fs from 'node:fs';
 import Module from 'node:module';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isMainThread } from 'node:worker_threads';
+import workerThreads, { type WorkerOptions } from 'node:worker_threads';
 import { isObject } from '../../../base/collections/isObject.ts';
-import { fileUseDescriptor, inspect, presentStamp, type FileUse } from './fileUse.ts';
+import { inspect } from '../../../base/io/fileStamp.ts';
+import { fileUseDescriptor, type FileUse } from './fileUse.ts';
 
 type Access = 'read' | 'probe' | 'write' | 'remove';
 
@@ -23,6 +24,7 @@ const accessesByFunction: Readonly<Record<string, readonly Access[]>> = {
   access: ['probe'],
   stat: ['probe'],
   lstat: ['probe'],
+  realpath: ['probe'],
   copyFile: ['read', 'write'],
   cp: ['read', 'write'],
   rename: ['remove', 'write'],
@@ -33,7 +35,8 @@ const accessesByFunction: Readonly<Record<string, readonly Access[]>> = {
   unlink: ['remove'],
 };
 
-const { existsSync, readdirSync, writeSync } = fs;
+const { readdirSync, writeSync } = fs;
+const ownFlag = `--require=${__filename}`;
 const seen = new Set<string>();
 
 function announce(use: FileUse): void {
@@ -48,18 +51,13 @@ function note(target: unknown, access: Access): void {
   const path = pathOf(target);
   if (path === undefined || seen.has(`${access} ${path}`)) return;
   seen.add(`${access} ${path}`);
-  if (access === 'read' || access === 'probe') return announce(inspect(path, access === 'probe'));
-  if (access === 'remove') return announce({ kind: access, path });
-  for (const each of changedByWriting(path)) announce({ kind: access, path: each });
-}
-
-function changedByWriting(path: string): string[] {
-  if (!existsSync(path)) return [path, dirname(path)];
-  return inspect(path, true).stamp === presentStamp ? [] : [path];
+  if (access === 'write' || access === 'remove') announce({ kind: access, path });
+  else
+    announce({ kind: 'read', before: inspect(path, access === 'read' ? 'content' : 'presence') });
 }
 
 function pathOf(target: unknown): string | undefined {
-  if (target instanceof URL) return fileURLToPath(target);
+  if (target instanceof URL && target.protocol === 'file:') return fileURLToPath(target);
   return typeof target === 'string' ? resolve(target) : undefined;
 }
 
@@ -68,8 +66,7 @@ function observe(holder: object, name: string, accesses: readonly Access[]): voi
   if (original === undefined) return;
   const opensFile = /^open(?:Sync)?$/.test(name);
   const wrapped = (...args: unknown[]): unknown => {
-    // Only `loadEnvFile` has a default.
-    const [first = '.env', second] = args;
+    const [first = name === 'loadEnvFile' ? '.env' : undefined, second] = args;
     if (opensFile) for (const access of accessesOfFlags(second)) note(first, access);
     else for (const [i, access] of accesses.entries()) note([first, second][i], access);
     if (accesses[0] === 'read' && args.some(isRecursive))
@@ -80,9 +77,9 @@ function observe(holder: object, name: string, accesses: readonly Access[]): voi
 }
 
 function accessesOfFlags(flags: unknown): Access[] {
-  if (typeof flags === 'number') return flags === fs.constants.O_RDONLY ? ['read'] : ['write'];
-  if (typeof flags !== 'string' || flags === 'r') return ['read'];
-  return flags.startsWith('r') ? ['read', 'write'] : ['write'];
+  if (flags === fs.constants.O_RDONLY || flags === 'r' || flags === 'rs') return ['read'];
+  if (typeof flags === 'string') return flags.includes('+') ? ['read', 'write'] : ['write'];
+  return typeof flags === 'number' ? ['read', 'write'] : ['read'];
 }
 
 const isRecursive = (options: unknown): boolean =>
@@ -111,8 +108,20 @@ function observeRequires(): void {
   Reflect.set(Module, '_resolveFilename', wrapped);
 }
 
+/** A thread with flags of its own does not inherit this module. */
+function observeThreads(): void {
+  workerThreads.Worker = new Proxy(workerThreads.Worker, {
+    construct(target, [file, options]: [string, WorkerOptions?], newTarget) {
+      const execArgv = options?.execArgv && [ownFlag, ...options.execArgv];
+      return Reflect.construct(target, [file, { ...options, execArgv }], newTarget) as object;
+    },
+  });
+}
+
 /** The user's code, and its children, must find the options as they would without --watch. */
 function removeOwnOption(): void {
+  process.execArgv = process.execArgv.filter((flag) => flag !== ownFlag);
+  if (!workerThreads.isMainThread) return;
   const others = process.env['NODE_OPTIONS']!.replace(/^--require "(?:[^"\\]|\\.)*" /, '');
   if (others === '') delete process.env['NODE_OPTIONS'];
   else process.env['NODE_OPTIONS'] = others;
@@ -123,7 +132,9 @@ for (const [name, accesses] of Object.entries(accessesByFunction)) {
   observe(fs, `${name}Sync`, accesses);
   observe(fs.promises, name, accesses);
 }
+observe(fs.realpathSync, 'native', ['probe']);
 observe(process, 'loadEnvFile', ['read']);
 observeRequires();
+observeThreads();
 subscribe('bisim:adapter', (use) => announce(use as FileUse));
-if (isMainThread) removeOwnOption();
+removeOwnOption();

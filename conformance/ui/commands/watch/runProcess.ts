@@ -29,6 +29,15 @@ function startEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries([...entries].map(([, name, value]) => [name!, value]));
 }
 
+/** The code's own child may be the one that never ends. */
+function killGroup({ pid }: ChildProcess): void {
+  try {
+    if (hasProcessGroups) process.kill(-pid!, 'SIGKILL');
+  } catch {
+    // The run has left no process.
+  }
+}
+
 export class RunProcess {
   readonly #child: ChildProcess;
   readonly #ended: Promise<number | null>;
@@ -50,6 +59,7 @@ export class RunProcess {
     this.#ended = new Promise((resolve) => {
       child.on('close', resolve).on('error', () => resolve(null));
     });
+    child.on('exit', () => killGroup(child));
   }
 
   get isAlive(): boolean {
@@ -71,11 +81,5 @@ export class RunProcess {
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), stopGraceMs);
     await this.#ended;
     clearTimeout(timer);
-    try {
-      // The code's own child may be the one that never ends.
-      if (hasProcessGroups) process.kill(-this.#child.pid!, 'SIGKILL');
-    } catch {
-      // The run has left no process.
-    }
   }
 }

@@ -6,13 +6,12 @@
  * Invariant: no process loads the user's code for more than one run, or before the order for it.
  */
 import { once } from 'node:events';
-import { statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
 import { cachedBlocks } from '../../../base/codeCoverage/probes.ts';
-import { isFile } from '../../../base/io/isFile.ts';
 import { findUnder } from '../../../base/io/projectFiles.ts';
 import { readText } from '../../../base/io/utf8.ts';
-import { sourceName } from '../../../base/io/watchedFiles.ts';
+import { sourceName } from '../../../base/io/fileStamp.ts';
+import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import { environmentFiles, preloadedModules } from '../../../base/userCode/nodeOptions.ts';
 import { isTypeScript } from '../../../base/userCode/projectBuild.ts';
 import { timerMsMax, withWatchdog } from '../../../base/userCode/watchdog.ts';
@@ -24,8 +23,8 @@ import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { exitProcess } from '../processEnd.ts';
-import type { FileUse } from './fileUse.ts';
 import { RunProcess } from './runProcess.ts';
+import { UsedFiles } from './usedFiles.ts';
 import { resultOf, watchCommand } from './watchCommand.ts';
 import type { RunResult, WatchContext, WatchedCommand, WatchedRun } from './watchCommand.ts';
 import { watcherLink } from './watcherLink.ts';
@@ -38,8 +37,6 @@ export interface CodeCommand extends Pick<WatchedCommand, 'name' | 'subject' | '
   readonly run: (context: CommandEnvironment) => Promise<Outcome>;
 }
 
-const compiledName = /\.(?:class|jar|dll|exe|wasm|beam|pyc)$/;
-
 export function watchCode(command: CodeCommand, context: WatchContext): Promise<Outcome> {
   return watcherLink === undefined ? watchRuns(command, context) : runWhenOrdered(command, context);
 }
@@ -47,21 +44,20 @@ export function watchCode(command: CodeCommand, context: WatchContext): Promise<
 async function watchRuns(command: CodeCommand, context: WatchContext): Promise<Outcome> {
   // Node reads these as soon as a process starts, which must then be after the edit.
   const canStartEarly = preloadedModules().length === 0 && environmentFiles().length === 0;
+  const watched = new WatchedFiles();
+  const used = new UsedFiles(watched);
+  const start = (): RunProcess => new RunProcess((use) => used.note(use));
   let next: RunProcess | undefined;
   const root = projectRoot(resolve(context.cwd, command.place));
   const run = async (each: WatchedRun): Promise<RunResult> => {
-    const onUse = (use: FileUse): void => {
-      if (use.kind === 'adapter') each.watch(adapterFiles(use.words, use.cwd));
-      else if (use.kind === 'read') each.read.noteRead(use);
-      else each.read.noteChange(use.kind, use.path);
-    };
-    const current = next?.isAlive ? next : new RunProcess(onUse);
+    const current = next?.isAlive ? next : start();
     const ended = current.run({ edits: each.edits }, each.signal);
     // The reads of a child process or an add-on are not observed, so any source may be one.
-    each.read.add([...findUnder(root, sourceName).files, ...packageFilesOf(root)]);
-    each.read.add(environmentFiles().map((path) => resolve(context.cwd, path)));
+    const { files, folders } = findUnder(root, sourceName);
+    const variables = environmentFiles().map((path) => resolve(context.cwd, path));
+    watched.addData([...files, ...folders, ...packageFilesOf(root), ...variables]);
     const { exitCode, output } = await ended;
-    next = canStartEarly && !context.signal.aborted ? new RunProcess(onUse) : undefined;
+    next = canStartEarly && !context.signal.aborted ? start() : undefined;
     if (exitCode === null || output === '') return resultOf(crashOf(command), command, each);
     const end = (): never => {
       context.progress.write(output);
@@ -70,23 +66,10 @@ async function watchRuns(command: CodeCommand, context: WatchContext): Promise<O
     return { text: output, end };
   };
   try {
-    return await watchCommand({ ...command, run }, context);
+    return await watchCommand({ ...command, run, watched }, context);
   } finally {
     await next?.stop();
   }
-}
-
-/** An adapter may consist of any source of the project, and of the programs that its command names. */
-function adapterFiles(words: readonly string[], cwd: string): string[] {
-  const root = projectRoot(cwd);
-  const named = words.flatMap((word) => word.split(/[\s'"=:]+/)).map((word) => resolve(cwd, word));
-  const programs = named.flatMap((path) => {
-    if (!isFile(path)) return path.startsWith(root) ? findUnder(path, compiledName).files : [];
-    const isExecutable = (statSync(path).mode & 0o111) !== 0;
-    return isExecutable || compiledName.test(path) || sourceName.test(path) ? path : [];
-  });
-  const { files, folders } = findUnder(root, sourceName);
-  return [...programs, ...files, ...folders];
 }
 
 const crashOf = ({ name }: CodeCommand): Outcome =>

@@ -7,15 +7,14 @@
  * - After each edit, the last result on the screen is marked as outdated.
  */
 import { relative } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
+import type { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import { terminalText } from '../../../report/text/terminalText.ts';
 import { errorOutcome } from '../../../report/outcomes/errorOutcome.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { printOutcome } from '../../reporters/reporters.ts';
 import type { CommandEnvironment, CommandFlags } from '../command.ts';
-import { ReadFiles } from './readFiles.ts';
 
 export interface WatchContext extends CommandEnvironment {
   /** Writes to stdout. */
@@ -27,9 +26,6 @@ export interface WatchContext extends CommandEnvironment {
 export interface WatchedRun extends WatchContext {
   /** What has changed since the previous run began. */
   readonly edits: readonly string[];
-  /** Takes the files and folders that the run is going to read. */
-  readonly watch: (paths: readonly string[]) => void;
-  readonly read: ReadFiles;
 }
 
 export interface RunResult {
@@ -44,6 +40,8 @@ export interface WatchedCommand {
   readonly subject: string;
   readonly flags: Partial<CommandFlags>;
   readonly run: (context: WatchedRun) => Promise<RunResult>;
+  /** The runs add their files to it. */
+  readonly watched: WatchedFiles;
   /** Precedes each result. */
   readonly heading?: string;
   /** Prepares for the first edit. */
@@ -51,11 +49,8 @@ export interface WatchedCommand {
 }
 
 const idleLine = 'watching for changes; press Ctrl-C to stop\n\n';
-/** A child process may rewrite a file in every run, which must still get a result. */
-const unsettledRunsMax = 5;
-/** Whoever changes that file in this pause after a run is not the run. */
-const unsettledPauseMs = 1_000;
-const overdueMarginMs = 2_000;
+/** Whoever changes a file in this pause after a run is not the run. */
+const recurringPauseMs = 1_000;
 const pollMsMin = 40;
 /** Polling takes at most this part of the time, however many files there are. */
 const pollShare = 0.02;
@@ -70,68 +65,48 @@ export async function watchCommand(
   const { json, reporter = [] } = command.flags;
   if (json || reporter.some(({ kind }) => kind !== 'text'))
     throw new UsageError('flags', '--watch prints text only', 'Remove --json and --reporter.');
-  const watched = new WatchedFiles();
-  const read = new ReadFiles(watched);
+  const { watched } = command;
   let edits: string[] = [];
-  /** For how many runs in a row each file has changed during the run, and only then. */
-  let streaks = new Map<string, number>();
-  let lastRunMs = Infinity;
   for (let isFirst = true; ; isFirst = false) {
-    watched.beginReading();
-    read.beginRun();
+    watched.beginRun();
     const edited = new AbortController();
     const stop = (): void => edited.abort();
     context.signal.addEventListener('abort', stop);
     if (context.signal.aborted) stop();
-    const startMs = performance.now();
-    const overdueMs = startMs + 2 * lastRunMs + overdueMarginMs;
-    const readEdits: string[] = [];
-    let isRunning = true;
-    const changed = pollUntil(() => {
-      watched.scan();
-      // Data may have caused an endless loop, which only its repair can end.
-      if (!isRunning || performance.now() > overdueMs) readEdits.push(...read.poll());
-      return watched.changed.size + readEdits.length > 0;
-    }, edited.signal);
-    void changed.then(stop);
+    const changed = untilChanged(watched, edited.signal).then(stop);
     const print = (text: string): void => {
       if (!edited.signal.aborted) context.print(text);
     };
-    const watch = (paths: readonly string[]): void => watched.add(paths);
-    const { signal } = edited;
-    const result = await command.run({ ...context, signal, print, edits, watch, read });
-    watched.endReading();
-    isRunning = false;
-    if (!edited.signal.aborted || readEdits.length > 0) lastRunMs = performance.now() - startMs;
-    const unsettled = read.endRun();
-    streaks = new Map(unsettled.map((path) => [path, (streaks.get(path) ?? 0) + 1]));
-    readEdits.push(...unsettled.filter((path) => streaks.get(path)! < unsettledRunsMax));
-    if (readEdits.length + watched.changed.size > 0 || watched.paths.length === 0) stop();
+    const result = await command.run({ ...context, signal: edited.signal, print, edits });
+    const unsettled = watched.endRun();
+    if (watched.changed.length > 0 || !watched.hasSources) stop();
     // Nothing that the user could edit would correct the command line.
-    if (watched.paths.length === 0 && !context.signal.aborted) return result.end();
+    if (!watched.hasSources && !context.signal.aborted) return result.end();
     const doubt = unsettled.length > 0 ? unsettledLine(unsettled, context.cwd) : '';
     print(`${command.heading ?? ''}${result.text}${doubt}${idleLine}`);
     if (isFirst && !edited.signal.aborted) await command.warmUp?.();
     await changed;
     context.signal.removeEventListener('abort', stop);
     if (context.signal.aborted) return stoppedWatching(command);
-    if (readEdits.some((path) => streaks.has(path))) await sleep(unsettledPauseMs);
+    if (watched.isRecurring) await sleep(recurringPauseMs);
     do await sleep(quietMs);
-    while (watched.scan());
-    const idleEdits = read.scan();
-    for (const path of idleEdits) streaks.delete(path);
-    edits = [...new Set([...watched.changed, ...readEdits, ...idleEdits])];
+    while (watched.scanSome());
+    watched.scan();
+    edits = watched.changed;
     context.print(terminalText(`${pathsText(edits, context.cwd)} changed; running again\n`));
   }
 }
 
-async function pollUntil(hasChanged: () => boolean, signal: AbortSignal): Promise<void> {
+async function untilChanged(watched: WatchedFiles, signal: AbortSignal): Promise<void> {
   for (let scanMs = 0; !signal.aborted;) {
     await sleep(Math.max(pollMsMin, scanMs / pollShare), undefined, { signal }).catch(() => {});
     const startMs = performance.now();
-    if (hasChanged()) return;
+    watched.scanSome();
     // A pause of the whole process must not delay the next poll fiftyfold.
     scanMs = Math.min(performance.now() - startMs, 2 * scanMs + 1);
+    // A run announces its own write before it makes it.
+    await nextTurn();
+    if (watched.changed.length > 0) return;
   }
 }
 

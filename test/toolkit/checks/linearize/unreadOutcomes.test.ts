@@ -87,7 +87,7 @@ it.each([{ http: '409' }, { details: { error: 'busy' } }, { cause: { message: 'c
     ].map((each, i) => ({ client: 'c', key: 'k', start: 2 * i, end: 2 * i + 1, ...each }));
     const file = join(folder, 'history.jsonl');
     writeFileSync(file, records.map((each) => JSON.stringify(each)).join('\n'));
-    expect((await linearizeFiles([file])).verdict).toBe('unknown');
+    expect((await linearizeFiles([file], {})).verdict).toBe('unknown');
   },
 );
 

@@ -77,6 +77,15 @@ describe.skipIf(!hasJava)('a file that is written during a run', () => {
     expect(message).toMatch(/register.ts changed while it was loaded$/);
   });
 
+  it('keeps verify from passing if it is the list of models, during an import', async () => {
+    const edit = `import { appendFileSync } from 'node:fs';
+      import { isMainThread } from 'node:worker_threads';
+      if (isMainThread) appendFileSync('specs/models.json', ' ');`;
+    const project = createProject({ 'test/register.ts': `${edit}\n${binding}` }, sharedCache);
+    const { gaps } = await run<{ gaps: object[] }>(project, 'verify');
+    expect(gaps).toContainEqual(expect.objectContaining({ id: 'changed-file' }));
+  });
+
   it('is harmless if verify itself records a count', async () => {
     const model = { ...toyModel, tours: false, expect: { ...toyModel.expect, distinct: 1 } };
     const project = createProject({ 'specs/models.json': { models: [model] } }, sharedCache);
@@ -107,12 +116,15 @@ describe.skipIf(!hasJava)('the verdict of a code mutant', () => {
   });
 
   it('is not reused after a change of a variable that the binding names', full, async () => {
-    const project = createProject({ 'test/register.ts': `void process.env.LAX;\n${binding}` });
+    const project = createProject({
+      'test/register.ts': `void process.env.npm_config_lax;\n${binding}`,
+    });
     await run(project, `${mutate} --code`);
     const cachedOfRun = async (environment: NodeJS.ProcessEnv): Promise<boolean> =>
       (await run<MutateReport>(project, `${mutate} --code`, environment)).mutants[0]!.cached;
     expect(await cachedOfRun({ UNNAMED: '1' })).toBe(true);
-    expect(await cachedOfRun({ LAX: '1' })).toBe(false);
+    expect(await cachedOfRun({ npm_config_lax: '1' })).toBe(false);
+    expect(await cachedOfRun({ TZ: 'Asia/Tokyo' })).toBe(false);
   });
 
   it('is not cached if the code can load files without an import', full, async () => {

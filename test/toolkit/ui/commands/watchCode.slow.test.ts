@@ -207,6 +207,19 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
       others: { 'src/helper.ts': prefixed("fs.readFileSync('data/prefix.txt', 'utf8')") },
     },
     {
+      kind: 'data that a thread reads',
+      command: 'replay',
+      file: 'data/prefix.txt',
+      text: (value: string) => value,
+      others: {
+        'src/helper.ts': prefixed(`await new Promise(async (resolve) => {
+          const { Worker } = await import('node:worker_threads');
+          const code = "require('worker_threads').parentPort.postMessage(fs.readFileSync('data/prefix.txt', 'utf8'))";
+          new Worker(code, { eval: true, env: { ...process.env } }).on('message', resolve);
+        })`),
+      },
+    },
+    {
       kind: 'a folder that the code copies',
       command: 'replay',
       file: 'fixtures/a/prefix.txt',
