@@ -5,6 +5,7 @@
 import { showValue } from '../../../base/text/showValue.ts';
 import type { MarkedRows } from '../columns.ts';
 import { isHttpError } from '../models/refusals.ts';
+import { isSuccessWord } from '../models/resultUse.ts';
 import { isAboutMissingKey, mayHoldOutcome, reportsError } from './foreign/statuses.ts';
 
 type Mark = MarkedRows['mark'];
@@ -81,6 +82,7 @@ const numberOf = (value: unknown): number | undefined =>
 function markOf(name: string, value: unknown, values: readonly unknown[]): Mark | undefined {
   if (reportsError(name, value)) return 'trouble';
   if (values.length > valuesMax) return undefined;
+  if (value === 'unknown' && values.some(isSuccessWord)) return 'trouble';
   if (setWord.test(String(value))) return 'set';
   if (unsetWord.test(String(value))) return 'unset';
   const number = numberOf(value);

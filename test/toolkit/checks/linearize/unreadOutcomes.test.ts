@@ -32,7 +32,8 @@ describe.each([
   ['grpc', '0', '9'],
   ['reply', 'OK', 'ECONNREFUSED'],
   ['http', '', '409'],
-  ['errno', '', '111'],
+  ['ERRNO', '', '111'],
+  ['rpc.exception', '', 'тайм-аут'],
   ['lastException', 'none', 'Deadlock'],
   ['note', 'ok', 'unknown'],
   ['reply', '-', 'ConditionalCheckFailedException'],
@@ -77,19 +78,21 @@ it.each([
   expect(await verdictOf(column, calls)).toBe('unknown');
 });
 
-it.each([{ http: '409' }, { details: { error: 'busy' } }, { cause: { message: 'conflict' } }])(
-  'does not pass a read of a write with %j',
-  async (fields) => {
-    const records = [
-      { op: 'put', value: 'a' },
-      { op: 'put', value: 'b', ...fields },
-      { op: 'get', result: 'b' },
-    ].map((each, i) => ({ client: 'c', key: 'k', start: 2 * i, end: 2 * i + 1, ...each }));
-    const file = join(folder, 'history.jsonl');
-    writeFileSync(file, records.map((each) => JSON.stringify(each)).join('\n'));
-    expect((await linearizeFiles([file], {})).verdict).toBe('unknown');
-  },
-);
+it.each([
+  { http: '409' },
+  { exception: {} },
+  { details: { error: 'busy' } },
+  { cause: { message: 'conflict' } },
+])('does not pass a read of a write with %j', async (fields) => {
+  const records = [
+    { op: 'put', value: 'a' },
+    { op: 'put', value: 'b', ...fields },
+    { op: 'get', result: 'b' },
+  ].map((each, i) => ({ client: 'c', key: 'k', start: 2 * i, end: 2 * i + 1, ...each }));
+  const file = join(folder, 'history.jsonl');
+  writeFileSync(file, records.map((each) => JSON.stringify(each)).join('\n'));
+  expect((await linearizeFiles([file], {})).verdict).toBe('unknown');
+});
 
 it('does not pass a read of the only write, which was not applied', async () => {
   expect(await verdictOf('applied', ['put a false', 'get a true'])).toBe('unknown');

@@ -43,15 +43,16 @@ export const wordsOf = (name: string): string[] =>
   name.split(/[\W_]+|(?=[A-Z][a-z])/).map(normalizeWord);
 
 const errorWord =
-  /\b(?:err|errors?|exception|fail|failed|failure|timeout|timed out|conflict|reject|rejected|refused|abort|aborted|denied|unavailable|not|unknown|indeterminate|crashed)\b/i;
-const errorField = /(?:^|_)(?:[Ee]rr|[Ee]xception)|[a-z](?:Error|Exception)/;
-const noError = /^(?:\W*|0|false|f|no|n|none|nil|null|<nil>)$/i;
+  /\b(?:err|errors?|exception|fail|failed|failure|timeout|timed out|conflict|reject|rejected|refused|abort|aborted|denied|unavailable|not)\b/i;
+const errorField =
+  /(?:^|[^a-z])(?:err|errno|errors?|exception)[^a-z]?(?:code|message|msg|type)?$|[a-z](?:Error|Exception)$/;
+const noError = /^(?:[^\p{L}\p{N}]*|0|false|f|no|n|none|nil|null|<nil>)$/iu;
 
 /** Also true for `ConditionalCheckFailedException`, `ECONNRESET`, and any cause in a field such as `errno`. */
 export function reportsError(name: string, content: unknown): boolean {
-  if (isObject(content))
-    return Object.entries(content).some(([key, part]) => reportsError(`${name}_${key}`, part));
-  if (errorField.test(name)) return !noError.test(String(content)) && !isSuccessWord(content);
+  if (errorField.test(name) || errorField.test(name.toLowerCase()))
+    return !noError.test(String(content)) && !isSuccessWord(content);
+  if (isObject(content)) return Object.entries(content).some((part) => reportsError(...part));
   if (typeof content !== 'string') return false;
   const words = content.replaceAll(/_|(?=[A-Z][a-z])/g, ' ');
   return /^E[A-Z]{5,}$/.test(content) || errorWord.test(words);
