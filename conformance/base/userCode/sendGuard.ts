@@ -267,15 +267,16 @@ class SendGuard implements SendWatcher {
   }
 
   #guardedThread(): Parameters<Start>[0] {
+    // A thread that evaluates a string ignores `--import`.
+    const flags = ['--require', resolveWorkerPath('./threadGuard.js', import.meta.url)];
     const order: ThreadOrder = {
       servers: this.#threadServers,
       channel: this.#threadReports.name,
+      flags,
       line: callerLine(),
     };
     setEnvironmentData('bisim.threadOrder', order);
-    // A thread that evaluates a string ignores `--import`.
-    const guard = resolveWorkerPath('./threadGuard.js', import.meta.url);
-    return { args: ['--require', guard], defaultFlags: loaderFlags() };
+    return { args: flags, defaultFlags: loaderFlags() };
   }
 
   get #isImporting(): boolean {

@@ -14,6 +14,8 @@ export interface ThreadOrder {
   readonly servers: Uint8Array;
   /** The name of the channel for a `ThreadReport`. */
   readonly channel: string;
+  /** Those with which Node loads this module. */
+  readonly flags: readonly string[];
   /** The line that started the thread. */
   readonly line: string;
 }
@@ -22,7 +24,7 @@ export type ThreadReport = SocketAddress & Pick<ThreadOrder, 'line'>;
 
 const reportMs = 1_000;
 
-function guardThisThread({ servers, channel, line }: ThreadOrder): void {
+function guardThisThread({ servers, channel, flags, line }: ThreadOrder): void {
   const reports = new BroadcastChannel(channel).unref();
   const own: SocketAddress[] = [];
   function judge({ host, port }: SocketAddress): Error | undefined {
@@ -39,8 +41,8 @@ function guardThisThread({ servers, channel, line }: ThreadOrder): void {
   const watcher: SendWatcher = { judge, onListening: (address) => own.push(address) };
   watchSends(watcher);
   interceptChildren(({ args }, start) => {
-    // A thread inherits this guard with Node's flags.
-    const sends = args.length === 0 ? [] : childSends(args);
+    if (args.length === 0) return void start({ args: flags, defaultFlags: process.execArgv });
+    const sends = childSends(args);
     for (const send of sends) {
       const error = judge(send);
       if (error !== undefined) throw error;

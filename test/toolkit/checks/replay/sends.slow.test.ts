@@ -308,6 +308,13 @@ describe('a child that was started before the first action', () => {
       `sends to localhost:${ports.web} in the thread started at shop.mjs:5`,
     ],
     [
+      'the request of a thread of a thread, which has flags of its own',
+      byTransport(
+        `"new Promise((resolve) => new (require('worker_threads').Worker)(" + JSON.stringify(${report} + ".catch(() => {})") + ", { eval: true, execArgv: [] }).on('exit', resolve))"`,
+      ),
+      `sends to localhost:${ports.web} in the thread started at shop.mjs:5`,
+    ],
+    [
       'a process of a thread that shares its environment',
       byTransport(
         `"(async () => require('child_process').execFileSync(process.execPath, ['-e', " + JSON.stringify(${report}) + "]))().catch(() => {})"`,
