@@ -15,8 +15,10 @@ import { inspect, type FileStamp } from './fileStamp.ts';
 import { foldersAbove } from './projectFiles.ts';
 
 interface Entry extends FileStamp {
-  /** Present for a source. */
+  /** For a source, that of the last content that it had. */
   readonly hash: string | undefined;
+  /** Whether a source is missing or empty, as it briefly is while it is built again. */
+  readonly isGone?: boolean;
 }
 
 /** A source that is rewritten with its old content may have had another when the run read it. */
@@ -30,8 +32,10 @@ const clockLagMs = 20;
 
 function hashOf(path: string): string | undefined {
   try {
+    const bytes = readFileSync(path);
+    if (bytes.length === 0) return undefined;
     // A link may now lead to another package with the same package.json.
-    return createHash('sha256').update(realpathSync(path)).update(readFileSync(path)).digest('hex');
+    return createHash('sha256').update(realpathSync(path)).update(bytes).digest('hex');
   } catch {
     return undefined;
   }
@@ -65,10 +69,9 @@ export class WatchedFiles {
 
   /** The paths that outdate the current or latest run, as far as the scans have seen. */
   get changed(): string[] {
-    const isRunning = this.#startMs < Infinity;
-    return this.#foreignChanges()
-      .filter((path) => !isRunning || (this.#lasting.has(path) && this.#mayOutdate(path)))
-      .toSorted();
+    const isUrgent = (path: string): boolean =>
+      this.#lasting.has(path) && this.#changes.get(path) !== 'rewrite' && this.#mayOutdate(path);
+    return this.#foreignChanges().filter((path) => !this.#isRunning || isUrgent(path));
   }
 
   /** For sources that are read unobserved, and may have been read since the run began. */
@@ -128,6 +131,8 @@ export class WatchedFiles {
   /** Returns the recurring changes that no longer outdate a run, but may have been edits. */
   endRun(): string[] {
     this.scan();
+    for (const path of this.#changes.keys())
+      if (this.#entries.get(path)?.isGone === true) this.#changes.set(path, 'edit');
     const foreign = this.#foreignChanges();
     const recurring = foreign.filter((path) => !this.#mayOutdate(path));
     const doubtful = recurring.filter((path) => this.#changes.get(path) === 'unknown');
@@ -157,9 +162,8 @@ export class WatchedFiles {
     if (this.#unpolled.length === 0) this.#unpolled = [...this.#entries.keys()];
     const keys = [...this.#sources, ...this.#unpolled.splice(0, pathsPerPoll)];
     // A run may put a temporary file in a folder, so only the names at its end count.
-    const isRunning = this.#startMs < Infinity;
     return this.scan(
-      keys.filter((key) => !isRunning || this.#entries.get(key)?.names === undefined),
+      keys.filter((key) => !this.#isRunning || this.#entries.get(key)?.names === undefined),
     );
   }
 
@@ -168,6 +172,10 @@ export class WatchedFiles {
     const wasEdited = this.#wasEdited;
     this.#wasEdited = this.scan();
     return wasEdited && !this.#wasEdited;
+  }
+
+  get #isRunning(): boolean {
+    return this.#startMs < Infinity;
   }
 
   #put(entry: Entry): void {
@@ -180,12 +188,13 @@ export class WatchedFiles {
     const paths = changedPaths(known, now);
     if (paths.length === 0) return false;
     const isSource = this.#sources.has(path);
-    const hash = isSource ? hashOf(path) : undefined;
+    const current = isSource ? hashOf(path) : undefined;
+    const [hash, isGone] = [current ?? known.hash, isSource && current === undefined];
     this.#entries.delete(keyOf(known));
-    this.#put({ ...now, hash });
+    this.#put({ ...now, hash, isGone });
     const cause = !isSource ? 'unknown' : hash === known.hash ? 'rewrite' : 'edit';
-    if (this.#startMs === Infinity) {
-      if (cause === 'rewrite') return false;
+    if (!this.#isRunning) {
+      if (cause === 'rewrite' && !isGone && known.isGone !== true) return false;
       for (const each of paths) this.#repeats.delete(each);
     }
     if (isSource || this.isOlderThanRun(known.changeMs)) this.#lasting.add(path);
@@ -204,9 +213,10 @@ export class WatchedFiles {
     return !this.#lasting.has(path) && !existsSync(path);
   }
 
-  /** A child's temporary file may have another name in each run. */
+  /** A child's log or temporary file may have another name in each run. */
   #repeatKeyOf(path: string): string {
-    return this.#isTemporary(path) ? '' : path;
+    if (this.#lasting.has(path)) return path;
+    return existsSync(path) ? dirname(path) : '';
   }
 
   #mayOutdate(path: string): boolean {

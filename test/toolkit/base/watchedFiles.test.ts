@@ -40,6 +40,29 @@ it('lets a run end whose child generates one of its sources each time', () => {
   expect(run(saveUnchanged)).toEqual([]);
 });
 
+it('lets a run end whose child removes a source and builds it again', () => {
+  const { tree, watched, run } = watchTree();
+  const rebuild = (): void => {
+    rmSync(tree.path('main.ts'));
+    watched.scanSome();
+    expect(watched.changed).toEqual([]);
+    tree.write({ 'main.ts': 'first' });
+  };
+  expect([run(rebuild), run(rebuild)]).toEqual([['main.ts'], []]);
+  expect(run(() => rmSync(tree.path('main.ts')))).toEqual(['main.ts']);
+  tree.write({ 'main.ts': 'first' });
+  expect(watched.scan()).toBe(true);
+});
+
+it('lets a run end whose child writes a log with a new name each time', () => {
+  const { tree, read, run } = watchTree();
+  const log = (i: number) => (): void => {
+    read('data');
+    tree.write({ [`data/${i}.log`]: '' });
+  };
+  expect([1, 2, 3, 4, 5].map((i) => run(log(i))).at(-1)).toEqual([]);
+});
+
 it('outdates every run during which a source is edited', () => {
   const { tree, run } = watchTree();
   for (let i = 0; i < 8; i += 1)

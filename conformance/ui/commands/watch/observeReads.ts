@@ -35,7 +35,7 @@ const accessesByFunction: Readonly<Record<string, readonly Access[]>> = {
   unlink: ['remove'],
 };
 
-const { readdirSync, writeSync } = fs;
+const { existsSync, readdirSync, writeSync } = fs;
 const ownFlag = `--require=${__filename}`;
 const seen = new Set<string>();
 
@@ -67,7 +67,8 @@ function observe(holder: object, name: string, accesses: readonly Access[]): voi
   const opensFile = /^open(?:Sync)?$/.test(name);
   const wrapped = (...args: unknown[]): unknown => {
     const [first = name === 'loadEnvFile' ? '.env' : undefined, second] = args;
-    if (opensFile) for (const access of accessesOfFlags(second)) note(first, access);
+    const flags = opensFile ? (second ?? 'r') : args.find(isObject)?.['flag'];
+    if (flags !== undefined) note(first, accessOfFlags(first, flags));
     else for (const [i, access] of accesses.entries()) note([first, second][i], access);
     if (accesses[0] === 'read' && args.some(isRecursive))
       for (const path of pathsUnder(first)) note(path, 'read');
@@ -76,10 +77,12 @@ function observe(holder: object, name: string, accesses: readonly Access[]): voi
   Reflect.set(holder, name, Object.setPrototypeOf(wrapped, original));
 }
 
-function accessesOfFlags(flags: unknown): Access[] {
-  if (flags === fs.constants.O_RDONLY || flags === 'r' || flags === 'rs') return ['read'];
-  if (typeof flags === 'string') return flags.includes('+') ? ['read', 'write'] : ['write'];
-  return typeof flags === 'number' ? ['read', 'write'] : ['read'];
+/** A file that need not be written counts as read, or an edit of it would pass for the run's own write. */
+function accessOfFlags(target: unknown, flags: unknown): Access {
+  if (flags === fs.constants.O_RDONLY || typeof flags === 'function') return 'read';
+  if (typeof flags !== 'string') return 'write';
+  const mayKeep = /x|a.*\+/.test(flags) && existsSync(pathOf(target) ?? '');
+  return flags.startsWith('r') || mayKeep ? 'read' : 'write';
 }
 
 const isRecursive = (options: unknown): boolean =>

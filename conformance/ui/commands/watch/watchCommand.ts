@@ -79,9 +79,12 @@ export async function watchCommand(
     };
     const result = await command.run({ ...context, signal: edited.signal, print, edits });
     const unsettled = watched.endRun();
-    if (watched.changed.length > 0 || !watched.hasSources) stop();
+    if (watched.changed.length > 0) stop();
     // Nothing that the user could edit would correct the command line.
-    if (!watched.hasSources && !context.signal.aborted) return result.end();
+    if (!watched.hasSources && !edited.signal.aborted) {
+      stop();
+      return result.end();
+    }
     const doubt = unsettled.length > 0 ? unsettledLine(unsettled, context.cwd) : '';
     print(`${command.heading ?? ''}${result.text}${doubt}${idleLine}`);
     if (isFirst && !edited.signal.aborted) await command.warmUp?.();

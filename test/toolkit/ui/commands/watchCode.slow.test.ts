@@ -214,7 +214,7 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
       others: {
         'src/helper.ts': prefixed(`await new Promise(async (resolve) => {
           const { Worker } = await import('node:worker_threads');
-          const code = "require('worker_threads').parentPort.postMessage(fs.readFileSync('data/prefix.txt', 'utf8'))";
+          const code = "require('worker_threads').parentPort.postMessage(require('fs').readFileSync('data/prefix.txt', 'utf8'))";
           new Worker(code, { eval: true, env: { ...process.env } }).on('message', resolve);
         })`),
       },
