@@ -4,6 +4,7 @@
  * change during the run. Each run also draws its own weight for each kind of choice, and leaves
  * some rare kinds out altogether (swarm testing: Groce et al., ISSTA 2012).
  */
+import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import { Random } from '../../base/runtime/random.ts';
 import {
   choicesOf,
@@ -50,16 +51,14 @@ export class SwarmScheduler implements Scheduler {
   }
 
   private weightOf({ kind, rank }: Choice): number {
-    let weight = this.weights.get(kind);
-    if (weight === undefined) {
+    return getOrInsert(this.weights, kind, () => {
       const stream = kind
         .split('')
         .reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) | 0, 0);
       const { factors } = kindClasses.find(({ rankMin }) => rank >= rankMin)!;
       const factor = new Random(this.mixSeed, stream).pick(factors);
-      this.weights.set(kind, (weight = factor / 2 ** rank));
-    }
-    return weight;
+      return factor / 2 ** rank;
+    });
   }
 
   /** A choice without an actor has no speed of its own. */

@@ -1,6 +1,7 @@
 // Decodes the values of one recorded run by the types that the spec has under that run's constants.
 // Types are inferred on first use, so a run of plain numbers and strings does not pay for them.
 
+import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import { TermReader } from '../../tla/engine/entry/terms.ts';
 import { noteRetained } from '../../base/limits/heapLimit.ts';
 import { BadValueError } from '../../project/recording/decodeValue.ts';
@@ -80,12 +81,9 @@ class ModelTypes {
   /** The type of a parameter that these actions share. */
   argument(actions: readonly string[], param: string): TlaType {
     const key = `${actions.join()} ${param}`;
-    let type = this.#arguments.get(key);
-    if (type === undefined) {
-      type = joinAll(actions.flatMap((action) => this.#argumentTypes(action, param)));
-      this.#arguments.set(key, type);
-    }
-    return type;
+    return getOrInsert(this.#arguments, key, () =>
+      joinAll(actions.flatMap((action) => this.#argumentTypes(action, param))),
+    );
   }
 
   /** Returns one type for each place where Next calls the action. */

@@ -7,6 +7,7 @@
 // - A trace (`PlannedTrace`) has the recordings of one run, merged in clock order: by timestamp, as
 //   far as causality permits. Clocks can disagree, so that need not be the real order.
 
+import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import {
   isStackOverflow,
   LimitReached,
@@ -300,15 +301,10 @@ export class EngineValidator {
     requirements?: readonly Requirement[],
   ): Promise<RunModel> {
     const key = JSON.stringify([constants, requirements?.map(({ name }) => name)]);
-    let runModel = this.#runModels.get(key);
-    if (runModel === undefined) {
+    return getOrInsert(this.#runModels, key, () => {
       const limits = { ...this.#options.limits, ...this.#limits, timeoutMs: this.#totalMs };
-      this.#runModels.set(
-        key,
-        (runModel = RunModel.load(this.#options.plan, trace.constants, limits, requirements)),
-      );
-    }
-    return runModel;
+      return RunModel.load(this.#options.plan, trace.constants, limits, requirements);
+    });
   }
 
   /** Matches `events` against the spec from the start of `trace`, in the given order. */

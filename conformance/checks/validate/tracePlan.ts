@@ -7,6 +7,7 @@
  * - Every name in a recording is checked against the spec before it is written into a module.
  * - A trace of a different spec is rejected, with the first line that uses each unknown name.
  */
+import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import { noteRetained } from '../../base/limits/heapLimit.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import {
@@ -146,12 +147,7 @@ class NumberingTable<T> {
    * indexes.
    */
   intern(key: string, value: T): number {
-    let index = this.#numbers.get(key);
-    if (index === undefined) {
-      index = this.all.push(value);
-      this.#numbers.set(key, index);
-    }
-    return index;
+    return getOrInsert(this.#numbers, key, () => this.all.push(value));
   }
 }
 

@@ -2,18 +2,16 @@
  * Tells whether two files record the same process. A header may name only a role, such as "worker",
  * and an event only a thread, such as "main". So a process is the same only if both names are.
  */
+import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import type { Recording } from './recording.ts';
 
 const processesByRecording = new WeakMap<Recording, ReadonlySet<string>>();
 
 function processesOf(recording: Recording): ReadonlySet<string> {
-  let processes = processesByRecording.get(recording);
-  if (processes === undefined) {
+  return getOrInsert(processesByRecording, recording, () => {
     const named = recording.events.length === 0 ? [recording] : recording.events;
-    processes = new Set(named.map(({ process }) => process));
-    processesByRecording.set(recording, processes);
-  }
-  return processes;
+    return new Set(named.map(({ process }) => process));
+  });
 }
 
 /** A process that both files record, if there is one. */

@@ -2,6 +2,7 @@
  * The layout of a space-time diagram: time runs downwards with a row per event, each process or call
  * has a lane (a vertical line), and each message an arrow. Pages and the terminal draw it.
  */
+import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { StepView } from '../views/reportPage.ts';
 
@@ -110,17 +111,14 @@ const keyCache = new WeakMap<TraceStep, MessageKeys>();
  * because a spec that never removes messages from the network passes them as arguments.
  */
 function messageKeys(step: TraceStep): MessageKeys {
-  let keys = keyCache.get(step);
-  if (keys === undefined) {
+  return getOrInsert(keyCache, step, () => {
     const { args, received = [], sent = [] } = step;
     const candidates = [...received, ...args.map(({ value }) => value)];
-    keys = {
+    return {
       sent: sent.map(withoutWhitespace),
       received: [...new Set(candidates.map(withoutWhitespace))],
     };
-    keyCache.set(step, keys);
-  }
-  return keys;
+  });
 }
 
 function findMessageArrows(steps: readonly TraceStep[]): MessageArrow[] {

@@ -7,6 +7,7 @@
 //
 // Invariant: only closed expressions are substituted, so no name can be captured.
 
+import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import { isStandard } from './compile/standard.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
 import type { InstanceResolver, Operator, Term } from './term.ts';
@@ -192,15 +193,13 @@ export function instanceResolver(syntax: SpecSyntax): InstanceResolver {
   const substituters = new Map<string, Substituter>();
   const substituterFor = (instance: Instance): Substituter => {
     const key = statementKey(instance);
-    const known = substituters.get(key);
-    if (known !== undefined) return known;
-    const targets = [...instance.substitutions]
-      .filter(([id]) => syntax.definition(id)?.kind === 'variable')
-      .map(([, term]) => (term.kind === 'variable' ? term.id : undefined));
-    const isRenaming = !targets.includes(undefined) && new Set(targets).size === targets.length;
-    const created = new Substituter(instance.substitutions, isRenaming);
-    substituters.set(key, created);
-    return created;
+    return getOrInsert(substituters, key, () => {
+      const targets = [...instance.substitutions]
+        .filter(([id]) => syntax.definition(id)?.kind === 'variable')
+        .map(([, term]) => (term.kind === 'variable' ? term.id : undefined));
+      const isRenaming = !targets.includes(undefined) && new Set(targets).size === targets.length;
+      return new Substituter(instance.substitutions, isRenaming);
+    });
   };
   return (instance, isLocal) => {
     const substitutes = [...instance.substitutions.values()];

@@ -3,6 +3,7 @@
  * these methods, and gets its bytes before they are encrypted.
  */
 import { Socket } from 'node:net';
+import { getOrInsert } from '../../collections/getOrInsert.ts';
 import { captureSite, type CallSite } from '../../runtime/callSites.ts';
 import { addressOf, transportOf } from '../../runtime/socketAddress.ts';
 import { wrapMethod } from '../../runtime/wrapMethod.ts';
@@ -124,11 +125,11 @@ export function interceptSockets(intercept: Interceptor): void {
   const watches = new WeakMap<Socket, WatchedSocket>();
 
   function watchOf(socket: Socket): WatchedSocket {
-    const known = watches.get(socket);
-    if (known !== undefined) return known;
-    const watch = new WatchedSocket(socket, openings.get(transportOf(socket)), intercept);
-    watches.set(socket, watch);
-    return watch;
+    return getOrInsert(
+      watches,
+      socket,
+      () => new WatchedSocket(socket, openings.get(transportOf(socket)), intercept),
+    );
   }
 
   const filterWrite = (socket: Socket, args: unknown[]): unknown[] | undefined =>

@@ -1,4 +1,5 @@
 /** The expressions and the source text of a model, as the lints read and evaluate them. */
+import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import {
   isStandard,
   operandsOf,
@@ -139,12 +140,9 @@ export class SpecTerms {
   }
 
   #calleesIn(body: Term): readonly Operator[] {
-    let callees = this.#callees.get(body);
-    if (callees === undefined) {
-      callees = descendants(body).flatMap((term) => this.callee(term) ?? []);
-      this.#callees.set(body, callees);
-    }
-    return callees;
+    return getOrInsert(this.#callees, body, () =>
+      descendants(body).flatMap((term) => this.callee(term) ?? []),
+    );
   }
 
   /** The bodies of all definitions that the model's behaviour, properties and constraints use. */
@@ -221,14 +219,11 @@ export class SpecTerms {
 
   /** A module's lines with blanks for comments. A standard module has none. */
   lines(module: string): readonly string[] {
-    let lines = this.#lines.get(module);
-    if (lines === undefined) {
+    return getOrInsert(this.#lines, module, () => {
       const text = this.#textOf(module);
       const expanded = (text ?? '').split(/\r\n|\r|\n/).map(expandTabs);
-      lines = text === undefined ? [] : blankComments(expanded.join('\n')).split('\n');
-      this.#lines.set(module, lines);
-    }
-    return lines;
+      return text === undefined ? [] : blankComments(expanded.join('\n')).split('\n');
+    });
   }
 
   /** The source text of a span, on one line. */

@@ -2,6 +2,7 @@
 // reachable states, and with random states near them. A "sort" is a small constant set that lemmas
 // may quantify over, and a "shape" is the structure of a variable's type.
 
+import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { Analysis, type Term } from '../../../tla/engine/entry/terms.ts';
 import {
   budgetOf,
@@ -92,15 +93,12 @@ export class Instance {
   }
 
   #compile(term: Term, params: Atom['params'] = []): ReturnType<Evaluator['compile']> {
-    let compiled = this.#compiled.get(term);
-    if (compiled === undefined) {
-      compiled = this.evaluator.compile(
+    return getOrInsert(this.#compiled, term, () =>
+      this.evaluator.compile(
         this.#own(term),
         params.map(({ id }) => id),
-      );
-      this.#compiled.set(term, compiled);
-    }
-    return compiled;
+      ),
+    );
   }
 
   /** Undefined if the engine cannot evaluate the term. */

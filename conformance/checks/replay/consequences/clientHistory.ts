@@ -1,5 +1,6 @@
 /** The history that clients have seen on a path of the code. Equal histories are one object, and are judged once. */
 import { inspect } from 'node:util';
+import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { historyOf, type HistoryEvent } from '../../../project/binding/operation.ts';
 import { checkRunHistory } from '../../linearize/historyView.ts';
 
@@ -28,17 +29,14 @@ export class ClientHistory {
     if (added.length === 0) return this;
     const unabridged = { depth: null, maxArrayLength: null, maxStringLength: null };
     const key = inspect(added, { ...unabridged, sorted: true });
-    let extension = this.#extensions.get(key);
-    if (extension === undefined) {
+    return getOrInsert(this.#extensions, key, () => {
       const events = [...this.events, ...added];
       const operations = historyOf(events);
       // A call that has not returned may have no effect, so it changes no verdict.
       const isViolation = added.some(({ type }) => type === 'return')
         ? checkRunHistory(operations).verdict === 'violation'
         : this.isViolation;
-      extension = new ClientHistory(events, isViolation, this.#nextId);
-      this.#extensions.set(key, extension);
-    }
-    return extension;
+      return new ClientHistory(events, isViolation, this.#nextId);
+    });
   }
 }

@@ -5,6 +5,7 @@
 //
 // Invariant: every result is conservative, so that the compiler never evaluates a term too early.
 
+import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import type { Operator, Term } from '../term.ts';
 import { volatileBit } from '../variableBit.ts';
 import type { ScopeEntry, Scope } from './scope.ts';
@@ -282,12 +283,10 @@ export class Analysis {
     if (param === undefined || param.arity > 0) return false;
     if (arithmeticModules.has(operator.module)) return true;
     const key = `${operator.id} ${index}`;
-    const cached = this.#strictCache.get(key);
-    if (cached !== undefined) return cached;
-    this.#strictCache.set(key, false);
-    const result = this.alwaysEvaluates(operator.body, param.id);
-    this.#strictCache.set(key, result);
-    return result;
+    return getOrInsert(this.#strictCache, key, () => {
+      this.#strictCache.set(key, false);
+      return this.alwaysEvaluates(operator.body, param.id);
+    });
   }
 
   /** Whether the operator calls itself, directly or indirectly. */
@@ -297,11 +296,7 @@ export class Analysis {
 
   /** Returns the ids of the operators that a term refers to, directly or indirectly. */
   reachableOperators(term: Term): ReadonlySet<string> {
-    const cached = this.#reachableCache.get(term);
-    if (cached !== undefined) return cached;
-    const { operators } = this.#reachable(term, false);
-    this.#reachableCache.set(term, operators);
-    return operators;
+    return getOrInsert(this.#reachableCache, term, () => this.#reachable(term, false).operators);
   }
 
   /** Returns the ids of the constants and variables that a term refers to, also through the definitions of constants. */
@@ -340,12 +335,10 @@ export class Analysis {
     if (term.kind !== 'call') return false;
     const { id, name, module } = term.operator;
     if (isStandard(name, module)) return false;
-    const cached = this.#iteratesCache.get(id);
-    if (cached !== undefined) return cached;
-    this.#iteratesCache.set(id, false);
-    const result = this.iterates(term.operator.body);
-    this.#iteratesCache.set(id, result);
-    return result;
+    return getOrInsert(this.#iteratesCache, id, () => {
+      this.#iteratesCache.set(id, false);
+      return this.iterates(term.operator.body);
+    });
   }
 
   /** Whether the term is known to be a boolean whenever it has a value. */
@@ -360,12 +353,10 @@ export class Analysis {
     if (isStandard(term.operator.name, term.operator.module)) return isComparison(term.operator);
     if (isJavaOnly(term.operator)) return false;
     const { id } = term.operator;
-    const cached = this.#booleanCache.get(id);
-    if (cached !== undefined) return cached;
-    this.#booleanCache.set(id, false);
-    const result = this.isBoolean(term.operator.body);
-    this.#booleanCache.set(id, result);
-    return result;
+    return getOrInsert(this.#booleanCache, id, () => {
+      this.#booleanCache.set(id, false);
+      return this.isBoolean(term.operator.body);
+    });
   }
 }
 

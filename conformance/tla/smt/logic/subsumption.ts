@@ -7,6 +7,7 @@
 // of the specific query. Soundness depends only on the last step, which prints the selection and
 // compares it with the general script.
 
+import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { TRUE, type Expr, type SmtSymbol } from './expr.ts';
 import { allOf, conjunctsOf } from './operators.ts';
 import { subexpressions } from './rewrite.ts';
@@ -25,17 +26,17 @@ interface Shape {
 const shapes = new WeakMap<Expr, Shape>();
 
 function shapeOf(formula: Expr): Shape {
-  const known = shapes.get(formula);
-  if (known !== undefined) return known;
-  const nodes = [...subexpressions([formula])];
-  const symbols = [...new Set(nodes.flatMap(({ symbol }) => symbol ?? []))];
-  const numbers = new Map([...nodes, ...symbols].map((each, i) => [each, i]));
-  const parts = nodes.map(({ op, literal, symbol, args }) =>
-    [symbol ? numbers.get(symbol) : (literal ?? op), ...args.map((a) => numbers.get(a))].join(' '),
-  );
-  const shape = { key: parts.join(), symbols };
-  shapes.set(formula, shape);
-  return shape;
+  return getOrInsert(shapes, formula, () => {
+    const nodes = [...subexpressions([formula])];
+    const symbols = [...new Set(nodes.flatMap(({ symbol }) => symbol ?? []))];
+    const numbers = new Map([...nodes, ...symbols].map((each, i) => [each, i]));
+    const parts = nodes.map(({ op, literal, symbol, args }) =>
+      [symbol ? numbers.get(symbol) : (literal ?? op), ...args.map((a) => numbers.get(a))].join(
+        ' ',
+      ),
+    );
+    return { key: parts.join(), symbols };
+  });
 }
 
 type Renaming = ReadonlyMap<SmtSymbol, SmtSymbol>;

@@ -3,6 +3,7 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { readModule, specBytesMax } from '../../modules/readModule.ts';
 import { zipEntries } from '../../../base/io/zipEntries.ts';
 import type { Jar } from '../jar.ts';
@@ -20,16 +21,12 @@ export type ModuleTexts = (name: string) => string | undefined;
 const bundledModulesCache = new Map<string, ReadonlyMap<string, string>>();
 
 function loadBundledModules({ path, sha256 }: Jar): ReadonlyMap<string, string> {
-  const cached = bundledModulesCache.get(sha256);
-  if (cached !== undefined) return cached;
-  const entries = zipEntries(readFileSync(path), (name) =>
-    /^(tla2sany\/StandardModules\/)?\w+\.tla$/.test(name),
-  );
-  const texts = new Map(
-    [...entries].map(([name, text]) => [basename(name, '.tla'), text.toString()]),
-  );
-  bundledModulesCache.set(sha256, texts);
-  return texts;
+  return getOrInsert(bundledModulesCache, sha256, () => {
+    const entries = zipEntries(readFileSync(path), (name) =>
+      /^(tla2sany\/StandardModules\/)?\w+\.tla$/.test(name),
+    );
+    return new Map([...entries].map(([name, text]) => [basename(name, '.tla'), text.toString()]));
+  });
 }
 
 function readProvidedModule(
