@@ -10,6 +10,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cachedDataVersionTag } from 'node:v8';
 import { Script } from 'node:vm';
+import { attempt } from '../errors/attempt.ts';
 import { cacheFolder } from './cacheFolder.ts';
 import { readCheckedEntry, writeCheckedEntry } from './checkedEntry.ts';
 import { hashParts } from './contentHash.ts';
@@ -49,11 +50,7 @@ export function callCached(
 /** Undefined if there is no cache folder, as with a relative one in a deleted working directory. */
 function entryPath(name: string): string | undefined {
   const engine = `${process.version} ${process.arch} ${cachedDataVersionTag()}`;
-  try {
-    return join(cacheFolder('transpiled'), hashParts(['code', name, engine]));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => join(cacheFolder('transpiled'), hashParts(['code', name, engine])));
 }
 
 /** Runs the body of a chunk of the bundle, which scripts/build/cachedChunks.js has made a script. */

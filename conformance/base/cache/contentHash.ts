@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
+import { attempt } from '../errors/attempt.ts';
 
 export function hashParts(parts: readonly (string | Uint8Array)[]): string {
   const hash = createHash('sha256');
@@ -65,11 +66,7 @@ export function isUnchanged(
   { files, stamp }: StampedFiles,
   hasSameHash = (): boolean => true,
 ): boolean {
-  try {
-    return hasSameHash() && stampFiles(files) === stamp;
-  } catch {
-    return false;
-  }
+  return attempt(() => hasSameHash() && stampFiles(files) === stamp) ?? false;
 }
 
 /** Recursively lists the files under a folder that pass the filter, sorted by path. */

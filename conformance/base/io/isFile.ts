@@ -1,9 +1,6 @@
 import { statSync } from 'node:fs';
+import { attempt } from '../errors/attempt.ts';
 
 export function isFile(path: string): boolean {
-  try {
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
+  return attempt(() => statSync(path).isFile()) ?? false;
 }

@@ -1,5 +1,6 @@
 /** What the compiled form of a file depends on besides its text, and what the loader had to assume. */
 import { dirname, sep } from 'node:path';
+import { unlessThrown } from '../errors/attempt.ts';
 import { cacheFolder } from '../cache/cacheFolder.ts';
 import type { BuildAssumption } from './buildAssumption.ts';
 import { mayHaveDecorators } from './compiler/decorators.ts';
@@ -82,11 +83,6 @@ export class BuildFacts {
 
   /** The loader reports an invalid file, if that is ever imported. */
   #tryTranspile(file: string, text: string): Transpiled | undefined {
-    try {
-      return this.#transpiler.transpile(file, text, true);
-    } catch (error) {
-      if (error instanceof ParseError) return undefined;
-      throw error;
-    }
+    return unlessThrown(ParseError, () => this.#transpiler.transpile(file, text, true));
   }
 }

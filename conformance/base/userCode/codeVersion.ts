@@ -6,6 +6,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { attempt } from '../errors/attempt.ts';
 import { hashFiles, hashParts, stampFiles } from '../cache/contentHash.ts';
 import { hashToolkitSources } from '../installation/toolkitHash.ts';
 import { foldersAbove } from '../io/projectFiles.ts';
@@ -71,10 +72,6 @@ export function versionedFiles({ files, buildFiles = [] }: CodeClosure): string[
 /** Whether the version covers all the code, and no file has been written or removed since it was taken. */
 export function isCurrent(root: string, closure: CodeClosure, version: CodeVersion): boolean {
   if (closure.mayLoadOthers === true) return false;
-  try {
-    const { hash, stamp } = codeVersion(root, closure);
-    return hash === version.hash && stamp === version.stamp;
-  } catch {
-    return false;
-  }
+  const current = attempt(() => codeVersion(root, closure));
+  return current?.hash === version.hash && current.stamp === version.stamp;
 }

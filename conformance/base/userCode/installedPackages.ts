@@ -1,6 +1,7 @@
 /** Finds the installed packages that code imports, and their files. */
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '../errors/attempt.ts';
 import { isFile } from '../io/isFile.ts';
 import { readText } from '../io/utf8.ts';
 
@@ -19,12 +20,8 @@ export function readManifestField(
   path: string,
   field: 'main' | 'name' | 'type' | 'version',
 ): string | undefined {
-  try {
-    const value = (JSON.parse(readText(path)) as Record<string, unknown>)[field];
-    return typeof value === 'string' ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = attempt(() => (JSON.parse(readText(path)) as Record<string, unknown>)[field]);
+  return typeof value === 'string' ? value : undefined;
 }
 
 /** The nearest package.json decides whether a `.js` file is CommonJS or an ES module. */

@@ -3,6 +3,7 @@
  * network, so that no fault can delay or lose it. Only a sample of messages and views is audited.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { attempt } from '../../base/errors/attempt.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 
 /** The first messages are all audited. The intervals are prime, to avoid a protocol's own period. */
@@ -12,11 +13,7 @@ const viewInterval = 23;
 
 /** Returns undefined for a message that cannot be copied, such as one with a callback. */
 function snapshot(message: unknown): unknown {
-  try {
-    return structuredClone(message);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => structuredClone(message));
 }
 
 export class SharingAudit {

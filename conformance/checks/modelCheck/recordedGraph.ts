@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
+import { attempt } from '../../base/errors/attempt.ts';
 import type { StateGraph } from '../../tla/graph/graph.ts';
 import { encodeGraph, readSavedGraphHeader } from '../../tla/graph/saved/savedGraph.ts';
 import { modelHash, type Model } from '../../project/config/project.ts';
@@ -95,11 +96,7 @@ export function currentFacts(
 
 export function hasCurrentRecording(files: SpecFiles): boolean {
   const path = recordingPath(files);
-  try {
-    return currentFacts(readRecording(path, readFileSync(path)), files) !== undefined;
-  } catch {
-    return false;
-  }
+  return attempt(() => currentFacts(readRecording(path, readFileSync(path)), files)) !== undefined;
 }
 
 function corruptRecordingError(path: string, cause?: unknown): UsageError {

@@ -14,6 +14,7 @@
 // first. A diagnosis never changes a verdict, and one that fails still reports its partial
 // findings.
 
+import { unlessThrown } from '../../base/errors/attempt.ts';
 import { fromTla } from '../../tla/engine/entry/values.ts';
 import { patternOf } from '../../project/recording/pattern.ts';
 import { formatDisjunctCall } from '../../tla/spec/actions.ts';
@@ -496,7 +497,10 @@ function decodeMessages(
   const seenCalls = new Set<string>();
   for (const { head, value } of messages) {
     const [kind, first, second] = head;
-    const id = value === '' ? undefined : tryParseValue(values, value);
+    const id =
+      value === ''
+        ? undefined
+        : unlessThrown(ValueError, () => values.parse(unescapeStrings(value)));
     const state = states.at(-1);
     if (kind === 'state') {
       states.push({
@@ -588,15 +592,6 @@ const progressScore = ({ stepIndex, falseGuard }: DiagnosedState): number =>
   stepIndex * 1000 + (falseGuard === undefined ? 999 : falseGuard[1]);
 const isAtLeastAsFar = (a: DiagnosedState, b: DiagnosedState): boolean =>
   progressScore(a) >= progressScore(b);
-
-function tryParseValue(values: ValueTable, text: string): number | undefined {
-  try {
-    return values.parse(unescapeStrings(text));
-  } catch (error) {
-    if (error instanceof ValueError) return undefined;
-    throw error;
-  }
-}
 
 function namedCall(values: ValueTable, id: number, plan: TracePlan, action: number): NamedCall {
   const { name, params } = plan.spec.actions[action] ?? { name: '', params: [] };

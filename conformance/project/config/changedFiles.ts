@@ -5,6 +5,7 @@
  * because a thread may load an edit that is undone before the run ends.
  */
 import { readFileSync } from 'node:fs';
+import { attempt } from '../../base/errors/attempt.ts';
 import { hashParts, stampFiles } from '../../base/cache/contentHash.ts';
 import { inspect } from '../../base/io/fileStamp.ts';
 import { portablePath } from '../../base/io/portablePath.ts';
@@ -15,12 +16,8 @@ const pollMs = 200;
 
 /** Undefined if the file is missing or empty, as it briefly is while it is saved. */
 function hashOf(path: string): string | undefined {
-  try {
-    const bytes = readFileSync(path);
-    return bytes.length === 0 ? undefined : hashParts([bytes]);
-  } catch {
-    return undefined;
-  }
+  const bytes = attempt(() => readFileSync(path));
+  return bytes === undefined || bytes.length === 0 ? undefined : hashParts([bytes]);
 }
 
 export const filesAndSettingsOf = ({ files, buildFiles = [] }: CodeClosure): string[] => [

@@ -1,11 +1,8 @@
 import { useMemo, useState } from 'preact/hooks';
+import { attempt } from '../../base/errors/attempt.ts';
 
 function read(key: string): object {
-  try {
-    return { ...(JSON.parse(localStorage.getItem(key) ?? '{}') as object) };
-  } catch {
-    return {};
-  }
+  return attempt(() => ({ ...(JSON.parse(localStorage.getItem(key) ?? '{}') as object) })) ?? {};
 }
 
 /** Settings that persist in the browser. The setter takes the fields to change. */

@@ -1,4 +1,5 @@
 /** Aligns the logs in a cluster's last views by index, and marks the entries that differ. */
+import { attempt } from '../../base/errors/attempt.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { FuzzFailure } from '../../results/schemas/fuzzReport.ts';
@@ -63,12 +64,8 @@ const durableOf = ({ durable }: View): View => (isObject(durable) ? durable : {}
 
 /** A saved report may have been edited. */
 function parseView(text: string): View {
-  try {
-    const view: unknown = JSON.parse(text);
-    return isObject(view) ? view : {};
-  } catch {
-    return {};
-  }
+  const view = attempt((): unknown => JSON.parse(text));
+  return isObject(view) ? view : {};
 }
 
 function textAt({ base, entries }: List, index: number): string {

@@ -4,6 +4,7 @@
  *
  * Invariant: a value that the toolkit cannot parse never causes an error. It is shown in full.
  */
+import { unlessThrown } from '../../base/errors/attempt.ts';
 import { isMessage, messagesIn } from '../../tla/value/message.ts';
 import { partDifferences, type ValueDifference } from '../../tla/value/rowDifference.ts';
 import type { StateText, StepText } from '../../tla/value/stepText.ts';
@@ -48,12 +49,7 @@ export class ValueTextParser {
   }
 
   private parse(text: string): TlaValue | undefined {
-    try {
-      return this.values.value(this.values.parse(text));
-    } catch (error) {
-      if (error instanceof ValueError) return undefined;
-      throw error;
-    }
+    return unlessThrown(ValueError, () => this.values.value(this.values.parse(text)));
   }
 
   canonical(state: StateText): StateText {

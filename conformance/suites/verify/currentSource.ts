@@ -1,6 +1,7 @@
 /** Reads the blocks and mutants that a project's files have now, whether or not a check loaded them. */
 import { readFileSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
+import { unlessThrown } from '../../base/errors/attempt.ts';
 import type { CodeBlock, CodeCoverage } from '../../base/codeCoverage/codeCoverage.ts';
 import { cachedBlocks } from '../../base/codeCoverage/probes.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
@@ -30,11 +31,10 @@ export async function currentBlocks(
 export function currentMutants(root: string, file: string): Mutant[] {
   const path = resolve(root, file);
   const text = textOf(path);
-  try {
-    return mutantsOf('code', codeEdits(path, text), { root, texts: new Map([[path, text]]) });
-  } catch (error) {
-    // The file could be parsed when its mutants were listed, so it has changed.
-    if (error instanceof UsageError) return [];
-    throw error;
-  }
+  // The file could be parsed when its mutants were listed, so it has changed.
+  return (
+    unlessThrown(UsageError, () =>
+      mutantsOf('code', codeEdits(path, text), { root, texts: new Map([[path, text]]) }),
+    ) ?? []
+  );
 }

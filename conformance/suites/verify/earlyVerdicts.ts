@@ -5,6 +5,7 @@
  * this one, and a negative control may yet show that no check can be trusted. A protocol is
  * therefore reported again whenever its verdict changes.
  */
+import { attempt } from '../../base/errors/attempt.ts';
 import {
   checksByDirectory,
   titleOf,
@@ -97,12 +98,8 @@ export class EarlyVerdicts {
     // No row depends on the environment or the time.
     const environment = { java: null, tlc: null, node: process.versions.node };
     const run = { ...this.#run, results, interrupted: false, environment, seconds: 0 };
-    try {
-      return checksByDirectory(summarize(run));
-    } catch {
-      // The summary reads the user's files, which may be gone. The final one reports that, when no
-      // task is running any more.
-      return [];
-    }
+    // The summary reads the user's files, which may be gone. The final one reports that, when no
+    // task is running any more.
+    return attempt(() => checksByDirectory(summarize(run))) ?? [];
   }
 }

@@ -1,5 +1,6 @@
 /** Lists the sources on which the result of a `verify` run depends. Of an adapter, only `code` names any. */
 import { resolve } from 'node:path';
+import { attempt } from '../../base/errors/attempt.ts';
 import { findUnder } from '../../base/io/projectFiles.ts';
 import { sourceName } from '../../base/io/fileStamp.ts';
 import { codeClosure } from '../../base/userCode/codeClosure.ts';
@@ -46,10 +47,6 @@ const adapterSources = (folder: string): string[] =>
   );
 
 function filesOf(list: () => readonly string[]): readonly string[] {
-  try {
-    return list();
-  } catch {
-    // Its task reports a file that cannot be read.
-    return [];
-  }
+  // Its task reports a file that cannot be read.
+  return attempt(list) ?? [];
 }

@@ -2,6 +2,7 @@
 // that compare the engine's values with observed ones. A value of the wrong type is a mismatch,
 // never an evaluation error.
 
+import { unlessThrown } from '../../base/errors/attempt.ts';
 import type { ArgumentFilter } from './actionSteps.ts';
 import { isEvaluationFailure, EvaluationError, UnsupportedError } from './errors.ts';
 import { asSet, elements, isIn } from './value/sets.ts';
@@ -9,12 +10,7 @@ import { Composite, emptySet, equal, setOf, type Value } from './value/value.ts'
 
 /** Evaluates an expression, and returns undefined if it has no value. */
 export function valueIfAny<T>(evaluate: () => T): T | undefined {
-  try {
-    return evaluate();
-  } catch (error) {
-    if (error instanceof EvaluationError) return undefined;
-    throw error;
-  }
+  return unlessThrown(EvaluationError, evaluate);
 }
 
 /** Whether a value of the spec equals a recorded one. Values of different types are unequal. */

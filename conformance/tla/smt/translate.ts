@@ -1,5 +1,6 @@
 // Translates a spec and a candidate inductive invariant into SMT queries.
 
+import { unlessThrown } from '../../base/errors/attempt.ts';
 import {
   isTemporal,
   readBehaviour,
@@ -169,10 +170,7 @@ export function assumptionScript(
  * The entries of the cfg that are worth generalizing. Empty if the cfg itself is untranslatable.
  */
 export function openableConstants(syntax: SpecSyntax, cfg: Cfg): string[] {
-  try {
-    return runTranslation(() => openableEntries(syntax, cfg));
-  } catch (error) {
-    if (error instanceof Untranslatable) return [];
-    throw error;
-  }
+  return (
+    unlessThrown(Untranslatable, () => runTranslation(() => openableEntries(syntax, cfg))) ?? []
+  );
 }

@@ -7,6 +7,7 @@
  * TLC names a step after the last operator that it enters, so it counts both as `Become`. The split
  * for a binding does much the same, unless the binding names them. Nothing here changes a name.
  */
+import { unlessThrown } from '../../base/errors/attempt.ts';
 import { pushTo } from '../../base/collections/groupBy.ts';
 import { behaviourSpec, inlineNextId, resolveOverride } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
@@ -184,11 +185,6 @@ function findRenamed(syntax: SpecSyntax, cfg: Cfg): RenamedAction[] {
 }
 
 export function renamedActions(syntax: SpecSyntax, cfg: Cfg): RenamedAction[] {
-  try {
-    return findRenamed(syntax, cfg);
-  } catch (error) {
-    // The checkers also accept specifications that are not of the form Init /\ [][Next]_vars.
-    if (error instanceof SpecError) return [];
-    throw error;
-  }
+  // The checkers also accept specifications that are not of the form Init /\ [][Next]_vars.
+  return unlessThrown(SpecError, () => findRenamed(syntax, cfg)) ?? [];
 }

@@ -5,6 +5,7 @@
 // one guard held, whereas every effect of Abort is false. So the nearest action is the one that makes
 // the step with the fewest false conjuncts.
 
+import { unlessThrown } from '../../base/errors/attempt.ts';
 import type { Program, State } from '../engine/entry/programs.ts';
 import type { ProbeListener } from '../engine/entry/terms.ts';
 import { ifEvaluable, LimitReached, spend, textOf, type Value } from '../engine/entry/values.ts';
@@ -81,12 +82,7 @@ function withFewestFalse(candidates: readonly Candidate[], next: State): Candida
 
 /** A diagnosis evaluates more than the spec would, and that may not terminate. */
 function ifInTime<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch (error) {
-    if (error instanceof LimitReached) return undefined;
-    throw error;
-  }
+  return unlessThrown(LimitReached, work);
 }
 
 function candidatesOf(

@@ -1,4 +1,5 @@
 /** Converts between values and the text that stands for them in a cfg or in a generated module. */
+import { unlessThrown } from '../../base/errors/attempt.ts';
 import { canonicalText, ValueTable } from './table.ts';
 import { entriesOf, isModelValue, type TlaValue } from './value.ts';
 import { ValueError } from './valueError.ts';
@@ -6,12 +7,7 @@ import { ValueError } from './valueError.ts';
 /** Undefined unless the text is a value as TLC prints it. Every name in it is a model value. */
 export function parseLiteral(text: string): TlaValue | undefined {
   const table = new ValueTable();
-  try {
-    return table.value(table.parse(text));
-  } catch (error) {
-    if (error instanceof ValueError) return undefined;
-    throw error;
-  }
+  return unlessThrown(ValueError, () => table.value(table.parse(text)));
 }
 
 /** Whether TLC reads the value in a cfg, which has no functions, minus signs or escape sequences. */

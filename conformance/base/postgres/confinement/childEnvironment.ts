@@ -1,6 +1,7 @@
 /** The environment of a child process, in which every way to PostgreSQL leads to the scratch database, or is read-only. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { attempt } from '../../errors/attempt.ts';
 import { absentHost } from './sockets.ts';
 
 export interface ScratchAddress {
@@ -39,22 +40,14 @@ export const urlsIn = (text: string): string[] =>
 export const databaseOf = (url: string): string | undefined =>
   /:\/\/[^/?]*\/([\w.-]+)(?:\?[^@]*)?$/.exec(url)?.[1];
 
-function unlessUnreadable<T>(read: () => T[]): T[] {
-  try {
-    return read();
-  } catch {
-    // The child cannot read it either.
-    return [];
-  }
-}
-
 /** The variables that a child may load from a `.env` file. Loaders keep a variable that is set. */
 function dotenvVariables(cwd: string): (readonly [name: string, value: string])[] {
   const folders = new Set([cwd, join(cwd, 'prisma'), process.cwd()]);
   return [...folders].flatMap((folder) =>
-    unlessUnreadable(() => readdirSync(folder, { withFileTypes: true }))
+    // What cannot be read here, the child cannot read either.
+    (attempt(() => readdirSync(folder, { withFileTypes: true })) ?? [])
       .filter((file) => /^\.env(\.|$)/.test(file.name) && !file.isFIFO())
-      .flatMap(({ name }) => unlessUnreadable(() => [readFileSync(join(folder, name), 'utf8')]))
+      .flatMap(({ name }) => attempt(() => readFileSync(join(folder, name), 'utf8')) ?? [])
       .flatMap((text) => [...text.matchAll(assignment)])
       .map(([, name, value]) => [name!, value!] as const),
   );

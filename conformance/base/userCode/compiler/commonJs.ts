@@ -1,15 +1,12 @@
 /** JavaScript that is CommonJS must mean what it does in Node, also when we compile it. */
 import { compileFunction } from 'node:vm';
+import { attempt } from '../../errors/attempt.ts';
 import { typescript, type TS } from './typescript.ts';
 
 /** Node's own test for a file that neither its extension nor its package makes an ES module. */
 export function parsesAsCommonJs(source: string): boolean {
-  try {
-    compileFunction(source, ['exports', 'require', 'module', '__filename', '__dirname']);
-    return true;
-  } catch {
-    return false;
-  }
+  const params = ['exports', 'require', 'module', '__filename', '__dirname'];
+  return attempt(() => compileFunction(source, params)) !== undefined;
 }
 
 export function isStrict(file: TS.SourceFile): boolean {

@@ -10,6 +10,7 @@
  * - The actions leave the input state unchanged.
  */
 import { serialize } from 'node:v8';
+import { attempt } from '../../../base/errors/attempt.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { labelText } from '../coverage.ts';
 import { forbiddenStep, missingEdge, type RejectedStep, failureOf } from '../compare.ts';
@@ -288,9 +289,5 @@ function mixRow(resultsHash: number, row: Int32Array): number {
  * comparison. Returns undefined if serialization fails too.
  */
 function trySerialize(state: unknown): Buffer | undefined {
-  try {
-    return serialize(state);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => serialize(state));
 }

@@ -2,6 +2,7 @@
 // memo. Besides those, the code exports `useMemo` and `useNextState`, which make the generated
 // variables denote the memo's projections.
 
+import { unlessThrown } from '../../../base/errors/attempt.ts';
 import type { Cfg } from '../../spec/cfg.ts';
 import type { SpecSyntax } from '../../spec/syntax.ts';
 import { readBehaviour } from '../behaviour.ts';
@@ -64,10 +65,5 @@ function write(
  * only the plain program supports.
  */
 export function writeMemoized(...args: Parameters<typeof write>): MemoizedCode | undefined {
-  try {
-    return write(...args);
-  } catch (error) {
-    if (error instanceof UnsupportedError) return undefined;
-    throw error;
-  }
+  return unlessThrown(UnsupportedError, () => write(...args));
 }

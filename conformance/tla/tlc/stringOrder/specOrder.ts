@@ -3,6 +3,7 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { isModule } from '../jarContents.ts';
 import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { readModule, specBytesMax } from '../../modules/readModule.ts';
 import { zipEntries } from '../../../base/io/zipEntries.ts';
@@ -22,9 +23,7 @@ const bundledModulesCache = new Map<string, ReadonlyMap<string, string>>();
 
 function loadBundledModules({ path, sha256 }: Jar): ReadonlyMap<string, string> {
   return getOrInsert(bundledModulesCache, sha256, () => {
-    const entries = zipEntries(readFileSync(path), (name) =>
-      /^(tla2sany\/StandardModules\/)?\w+\.tla$/.test(name),
-    );
+    const entries = zipEntries(readFileSync(path), isModule);
     return new Map([...entries].map(([name, text]) => [basename(name, '.tla'), text.toString()]));
   });
 }

@@ -7,6 +7,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface, type CompleterResult, type Interface } from 'node:readline';
+import { attempt } from '../../../base/errors/attempt.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { makeFolder } from '../../../base/io/makeFolder.ts';
 import { writeAtomicallySync } from '../../../base/io/writeAtomically.ts';
@@ -43,11 +44,8 @@ function complete(line: string, names: readonly string[]): CompleterResult {
 
 /** The newest line is the first. */
 function readHistory(file: string): string[] {
-  try {
-    return readFileSync(file, 'utf8').split('\n').filter(Boolean).slice(0, historySize);
-  } catch {
-    return [];
-  }
+  const text = attempt(() => readFileSync(file, 'utf8')) ?? '';
+  return text.split('\n').filter(Boolean).slice(0, historySize);
 }
 
 function saveHistory(file: string, lines: readonly string[]): void {

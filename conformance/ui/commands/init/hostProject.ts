@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '../../../base/errors/attempt.ts';
 import { isFile } from '../../../base/io/isFile.ts';
 import { readText } from '../../../base/io/utf8.ts';
 
@@ -41,11 +42,7 @@ export function readHostProject(folder: string): HostProject {
 
 /** A manifest that is missing or broken counts as empty. The package manager reports the latter. */
 export function readManifest(path: string): Manifest {
-  try {
-    return (JSON.parse(readText(path)) ?? {}) as Manifest;
-  } catch {
-    return {};
-  }
+  return attempt(() => JSON.parse(readText(path)) as Manifest | null) ?? {};
 }
 
 export const manifestIn = (folder: string): Manifest => readManifest(join(folder, 'package.json'));

@@ -5,6 +5,7 @@
  */
 import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
+import { attempt } from '../../../base/errors/attempt.ts';
 import { findGitRoot } from '../../../base/io/gitRoot.ts';
 import { printable } from '../../../base/text/printable.ts';
 import { hasWindowsShell, shellWord } from '../../../base/text/shellWord.ts';
@@ -79,12 +80,8 @@ function destinations(root: string, directory: string): { taken: string[]; free:
 }
 
 function hasLine(path: string, line: string): boolean {
-  try {
-    const text = lstatSync(path).isFile() ? readFileSync(path, 'utf8') : '';
-    return text.split('\n').some((each) => each.trim() === line);
-  } catch {
-    return false;
-  }
+  const text = attempt(() => (lstatSync(path).isFile() ? readFileSync(path, 'utf8') : ''));
+  return text?.split('\n').some((each) => each.trim() === line) ?? false;
 }
 
 const workingDirectory = (directory: string): string =>

@@ -4,6 +4,7 @@
 
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
+import { attempt } from '../../../base/errors/attempt.ts';
 import { writeAtomicallySync } from '../../../base/io/writeAtomically.ts';
 import type { FailureOrigin } from '../../../results/failureOrigin.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
@@ -68,13 +69,9 @@ function tryToStore(
   { environment }: Context,
   store: (folder: string) => string,
 ): string | undefined {
-  try {
-    return store(cacheFolder('failures', environment));
-  } catch {
-    // An unwritable cache does not change the verdict, and the JSON report still contains the
-    // steps.
-    return undefined;
-  }
+  // An unwritable cache does not change the verdict, and the JSON report still contains the
+  // steps.
+  return attempt(() => store(cacheFolder('failures', environment)));
 }
 
 /**
