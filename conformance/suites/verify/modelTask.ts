@@ -28,7 +28,7 @@ import {
   walkModel,
   type ModelReplayResult,
   type ReplayTaskContext,
-  warningsBeside,
+  withoutGaps,
 } from './replayTask.ts';
 import type { NegativeControl } from '../../checks/replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../../project/tasks/runContext.ts';
@@ -405,7 +405,7 @@ function buildModelReport(
   const { failure, problems: caveats = [] } = checkResult;
   const isViolatedAsExpected = checkResult.verdict === 'violation' && problems.length === 0;
   const warnings = [
-    ...(isViolatedAsExpected ? warningsBeside([], caveats) : caveats),
+    ...(isViolatedAsExpected ? withoutGaps(caveats) : caveats),
     ...(replayed?.warnings ?? []),
   ];
   const constraint = warnings.find(({ kind }) => kind === 'constraint');

@@ -12,7 +12,6 @@ export type TourCoverage = 'edge' | 'state' | 'path';
 
 interface CoverOptions {
   readonly coverage: TourCoverage;
-  readonly maxLength?: number | undefined;
   readonly seed?: number | undefined;
   /**
    * For `path` coverage, the length in edges of the paths to cover (the `--in-row` flag). Default:
@@ -22,20 +21,21 @@ interface CoverOptions {
 }
 
 /**
- * By default, tours are a little longer than the graph is deep. There are then many tours, and each
+ * Tours are a little longer than the graph is deep. There are then many tours, and each
  * can reach a deep state.
  */
 const tourLengthMin = 30;
 const extraTourLength = 10;
 const subpathsMax = 20_000_000;
 
-function defaultTourLength(graph: StateGraph): number {
+function tourLength(graph: StateGraph): number {
   const graphDepth = pathTree(graph).depth.reduce((a, b) => Math.max(a, b), 0);
   return Math.max(tourLengthMin, graphDepth + extraTourLength);
 }
 
 export function* coverTours(graph: StateGraph, options: CoverOptions): Generator<Path, void, void> {
-  const { coverage, seed, maxLength = defaultTourLength(graph) } = options;
+  const { coverage, seed } = options;
+  const maxLength = tourLength(graph);
   if (coverage !== 'path') {
     const coversStatesOnly = coverage === 'state';
     yield* edgeTours(graph, { maxLength, seed, states: coversStatesOnly });

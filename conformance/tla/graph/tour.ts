@@ -29,10 +29,6 @@ interface TourOptions {
   readonly maxLength: number;
   /** Different seeds give different tours that cover the same edges. */
   readonly seed?: number | undefined;
-  /** The nodes to start from. Default: the graph's initial states. */
-  readonly from?: ArrayLike<number> | undefined;
-  /** For each edge, 1 if the tours need not cover it. */
-  readonly needless?: Uint8Array | undefined;
   /** If true, the tours need only visit every state, and may leave edges uncovered. */
   readonly states?: boolean | undefined;
 }
@@ -124,7 +120,7 @@ export function shortestPath(graph: StateGraph, node: number): Path {
 
 /** Generates paths from initial states that together cover every reachable edge. */
 export function* edgeTours(graph: StateGraph, options: TourOptions): Generator<Path, void, void> {
-  const tree = options.from === undefined ? pathTree(graph) : new PathTree(graph, options.from);
+  const tree = pathTree(graph);
   checkMaxLength(graph, tree, options.maxLength);
   const search = new TourSearch(graph, options, tree);
   for (const startNode of tree.order) {
@@ -198,7 +194,7 @@ class TourSearch {
     this.graph = graph;
     this.seed = options.seed ?? 0;
     this.treeEdges = options.states === true ? tree.edge : undefined;
-    this.isCovered = options.needless?.slice() ?? new Uint8Array(graph.edgeCount);
+    this.isCovered = new Uint8Array(graph.edgeCount);
     if (this.treeEdges !== undefined) {
       this.isCovered.fill(1);
       for (const edge of this.treeEdges) if (edge >= 0) this.isCovered[edge] = 0;

@@ -71,22 +71,6 @@ describe('edgeTours', () => {
     expect(await errorCodeOf(() => [...edgeTours(graph, { maxLength: 8 })])).toBe('unreachable');
     expect([...edgeTours(graph, { maxLength: 9 })].map((tour) => tour.edges.length)).toEqual([9]);
   });
-
-  it('cover exactly the edges that are reachable from the given start nodes', async () => {
-    const dump =
-      dumpHeader +
-      nodeLine('0', 'x = 0', true) +
-      nodeLine('1', 'x = 1', true) +
-      nodeLine('2', 'x = 2') +
-      edgeLine('0', '0', 'A') +
-      edgeLine('1', '2', 'A') +
-      edgeLine('2', '1', 'A') +
-      '}\n}';
-    const graph = await readDump(dump);
-    expect(
-      [...edgeTours(graph, { maxLength: 5, from: [1] })].map((tour) => [...tour.edges]),
-    ).toEqual([[1, 2]]);
-  });
 });
 
 describe('shortestPath', () => {
