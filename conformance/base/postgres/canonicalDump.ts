@@ -10,6 +10,7 @@
  * ranked by colour refinement: by the rows in which they occur, then by the ranks of the other ids in
  * those rows, and so on. The renaming is one-to-one, so it keeps duplicates and dangling references.
  */
+import { pushTo } from '../collections/groupBy.ts';
 import type { Row, StoreDump } from '../runtime/storeHost.ts';
 import type { Column, Relation } from './catalog.ts';
 import type { Contents, SequenceValues } from './tables.ts';
@@ -158,10 +159,7 @@ const kindOf = (id: string): string => id.slice(0, id.lastIndexOf('#'));
 function canonicalNames(rows: readonly string[]): Map<string, string> {
   const rowsById = new Map<string, string[]>();
   for (const row of rows) {
-    for (const [, id] of row.matchAll(markPattern)) {
-      if (!rowsById.has(id!)) rowsById.set(id!, []);
-      rowsById.get(id!)!.push(row);
-    }
+    for (const [, id] of row.matchAll(markPattern)) pushTo(rowsById, id!, row);
   }
   const ids = [...rowsById.keys()];
   let ranks = new Map(ids.map((id) => [id, 0]));

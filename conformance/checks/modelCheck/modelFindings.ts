@@ -5,7 +5,13 @@
 import { basename } from 'node:path';
 import type { Sample } from '../../results/schemas/sample.ts';
 import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
-import { formatConstant, isSelfNamedModelValue, namesIn, type Cfg } from '../../tla/spec/cfg.ts';
+import {
+  hasConstraints,
+  formatConstant,
+  isSelfNamedModelValue,
+  namesIn,
+  type Cfg,
+} from '../../tla/spec/cfg.ts';
 import type { TlcVerdict } from '../../tla/tlc/result.ts';
 import { matchedText } from '../../results/model/logText.ts';
 import { shorten } from '../../base/text/shorten.ts';
@@ -54,9 +60,6 @@ export function propertyNames(cfg: Cfg): string[] {
   if (cfg.checkDeadlock ?? true) names.add(deadlockClaim);
   return names.size > 0 ? [...names] : [evaluationClaim];
 }
-
-export const hasConstraints = ({ constraints, actionConstraints }: Cfg): boolean =>
-  constraints.length + actionConstraints.length > 0;
 
 /** The scope of a complete search. A constraint or a view keeps it from some states of the model. */
 export const scopeOf = (cfg: Cfg): ClaimScope =>

@@ -6,13 +6,12 @@ import { argumentValues, constantValues } from '../../tla/engine/entry/terms.ts'
 import { readDot } from '../../tla/graph/readDot.ts';
 import { assertComplete, type StateGraph } from '../../tla/graph/graph.ts';
 import { SimulationReader } from '../../tla/graph/traces/simulation.ts';
-import { formatCfg, readCfg } from '../../tla/spec/cfg.ts';
+import { hasConstraints, formatCfg, readCfg } from '../../tla/spec/cfg.ts';
 import { checkCfg } from '../../tla/spec/checkCfg.ts';
 import { findReplayObstacle } from '../../tla/spec/declarations.ts';
 import {
   checkWithoutGraph,
   graphOfModel,
-  hasConstraints,
   prepareModel,
   replayGraphOfModel,
   simulate,

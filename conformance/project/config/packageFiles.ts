@@ -1,6 +1,6 @@
 /** The files in which package managers record a project's packages. */
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { findUpwards } from '../../base/io/findUpwards.ts';
 
 const lockfiles = [
   'package-lock.json',
@@ -29,10 +29,4 @@ export function packageFilesOf(root: string): string[] {
 /** Many libraries commit no lockfile, but npm still keeps one in `node_modules`. */
 function installationFolder(root: string): string | undefined {
   return findUpwards(root, lockfiles) ?? findUpwards(root, installRecords);
-}
-
-/** The nearest folder that has one of these files. */
-function findUpwards(from: string, names: readonly string[]): string | undefined {
-  if (names.some((name) => existsSync(join(from, name)))) return from;
-  return from === dirname(from) ? undefined : findUpwards(dirname(from), names);
 }

@@ -2,6 +2,7 @@
  * Distinguishes the two kinds of nodes without edges (leaves). In a deadlock, the model forbids every
  * step. At the bound of a constraint, the search stopped, so the model's steps are unknown.
  */
+import { partitionPoint } from '../../base/collections/partitionPoint.ts';
 import type { StateGraph } from './graph.ts';
 
 /**
@@ -18,11 +19,5 @@ export function isOnBound(
   if (!boundedLeaves || edgeOffset[node] !== edgeOffset[node + 1]) return false;
   if (boundedLeaves === true) return true;
   const { deadlocks } = boundedLeaves;
-  let [low, high] = [0, deadlocks.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (deadlocks[middle]! < node) low = middle + 1;
-    else high = middle;
-  }
-  return deadlocks[low] !== node;
+  return deadlocks[partitionPoint(deadlocks, (each) => each < node)] !== node;
 }

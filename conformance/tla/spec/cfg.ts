@@ -283,3 +283,10 @@ export function formatCfg(cfg: Cfg): string {
   });
   return `${lines.join('\n')}\n`;
 }
+
+/**
+ * Whether the cfg has a constraint. TLC counts the states that a constraint excludes, but does not
+ * dump them.
+ */
+export const hasConstraints = ({ constraints, actionConstraints }: Cfg): boolean =>
+  constraints.length + actionConstraints.length > 0;

@@ -1,5 +1,4 @@
-import { ValueTable } from '../value/table.ts';
-import { ValueError } from '../value/valueError.ts';
+import { parseLiteral } from '../value/literal.ts';
 import type { Cfg } from './cfg.ts';
 import { collectModelValues } from './instances.ts';
 
@@ -8,15 +7,10 @@ import { collectModelValues } from './instances.ts';
  */
 export function modelValuesIn(cfg: Cfg): ReadonlySet<string> {
   const names = new Set<string>();
-  const table = new ValueTable();
   for (const { kind, value } of cfg.constants) {
-    if (kind !== '=') continue;
-    try {
-      collectModelValues(table.value(table.parse(value)), names);
-    } catch (error) {
-      // A malformed value is ignored here, because TLC reports it later.
-      if (!(error instanceof ValueError)) throw error;
-    }
+    // A malformed value is ignored here, because TLC reports it later.
+    const literal = kind === '=' ? parseLiteral(value) : undefined;
+    if (literal !== undefined) collectModelValues(literal, names);
   }
   return names;
 }

@@ -21,7 +21,6 @@ export type SpecErrorCode =
   | 'missing-constant'
   | 'unknown-operator'
   | 'unnamed-action'
-  | 'state-dependent'
   | 'quotient'
   | 'hidden-states'
   | 'primed-constraint'

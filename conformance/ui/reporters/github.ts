@@ -7,7 +7,7 @@
  */
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { groupBy } from '../../base/collections/groupBy.ts';
-import { findGitRoot } from '../../base/io/gitRoot.ts';
+import { findGitRoot } from '../../base/io/findUpwards.ts';
 import {
   establishedOf,
   establishedTitle,

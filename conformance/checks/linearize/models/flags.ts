@@ -26,7 +26,8 @@ function suggestsFailure(result: unknown): boolean {
   return troubleWord.test(String(result));
 }
 
-function completedRows({ count, names, op, status }: Columns, wanted: readonly string[]): number[] {
+export function completedRows(columns: Columns, wanted: readonly string[]): number[] {
+  const { count, names, op, status } = columns;
   const isWanted = names.map((name) => wanted.includes(name));
   const rows: number[] = [];
   for (let row = 0; row < count; row += 1)

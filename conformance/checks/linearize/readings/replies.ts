@@ -3,8 +3,9 @@
  * receipt. But `false` may say that the write was refused, and a written value may be the one that
  * the write replaced.
  */
+import { completedRows } from '../models/flags.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
-import { FAIL, OK, operationAt, type Columns } from '../columns.ts';
+import { FAIL, operationAt, type Columns } from '../columns.ts';
 import { readOperations, type HistoryFindings } from '../evidence.ts';
 import type { HistoryForm } from '../file/form.ts';
 import { toModelOperation } from '../models/bigInts.ts';
@@ -41,7 +42,7 @@ function isUpdate({ columns, model }: Check, name: string): boolean {
     const operation = toModelOperation(operationAt(columns, row));
     return model.pure?.(operation) !== true && model.resultUse?.(operation).role !== 'none';
   };
-  return wasSeenToChangeState(model, name) ?? completedRows(columns, name).some(isStatedUpdate);
+  return wasSeenToChangeState(model, name) ?? completedRows(columns, [name]).some(isStatedUpdate);
 }
 
 /** The writes whose replies the check did not compare. */
@@ -49,14 +50,6 @@ export function unreadWrites({ gaps }: HistoryFindings): string[] {
   return gaps.flatMap(({ id, name = '' }) =>
     id === 'unread-reply' && plainWrites.has(name) ? [name] : [],
   );
-}
-
-function completedRows({ count, names, op, status }: Columns, wanted: string): number[] {
-  const id = names.indexOf(wanted);
-  const rows: number[] = [];
-  for (let row = 0; row < count && id !== -1; row += 1)
-    if (op[row] === id && status[row] === OK) rows.push(row);
-  return rows;
 }
 
 /** Reads each write whose reply may be a refusal as one that failed. */
@@ -80,7 +73,7 @@ const isNumeral = (reply: unknown): boolean =>
 
 function refusedRows(columns: Columns, name: string): number[] {
   const { table, result, value } = columns;
-  const rows = completedRows(columns, name).filter((row) => result[row] !== 0);
+  const rows = completedRows(columns, [name]).filter((row) => result[row] !== 0);
   if (rows.length === 0) return [];
   const replies = [...new Set(rows.map((row) => table.value(result[row]!)))];
   const numbers = replies.filter(isNumeral).map(Number).filter(Number.isInteger);
@@ -102,7 +95,7 @@ function refusedRows(columns: Columns, name: string): number[] {
 /** Reads `put(k, 2)` that returned 1 as `cas(k, 1, 2)`, as for a map that returns the old value. */
 export function withPreviousValues({ columns, model }: Check): Columns | undefined {
   if (model.shortcuts.registers === undefined) return undefined;
-  const rows = [...completedRows(columns, 'put'), ...completedRows(columns, 'write')];
+  const rows = [...completedRows(columns, ['put']), ...completedRows(columns, ['write'])];
   const names = columns.names.includes('cas') ? columns.names : [...columns.names, 'cas'];
   const swaps = {
     op: columns.op.slice(),
@@ -127,7 +120,7 @@ export function withPreviousValues({ columns, model }: Check): Columns | undefin
  */
 export function repliesSeemPrevious(columns: Columns): boolean {
   const { key, value, to, result } = columns;
-  const rows = [...completedRows(columns, 'put'), ...completedRows(columns, 'write')];
+  const rows = [...completedRows(columns, ['put']), ...completedRows(columns, ['write'])];
   const replying = rows.filter((row) => result[row] !== 0);
   if (replying.length === rows.length || replying.every((row) => result[row] === value[row]))
     return false;

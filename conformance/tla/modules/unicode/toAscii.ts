@@ -16,6 +16,7 @@
  *   also holds for lists that the user has misaligned, and for text with syntax errors.
  * - Every token keeps its line. Strings keep their value, and comments their words.
  */
+import { groupBy } from '../../../base/collections/groupBy.ts';
 import { expandTabs } from '../../../base/errors/diagnostic.ts';
 import { expressionTokens, fileTokens, type CodeToken } from './codeTokens.ts';
 import { asciiBySymbol, symbolPattern } from './symbols.ts';
@@ -111,11 +112,8 @@ function readRows(
 
 /** Moves all anchors of a column equally far, and at least as far as those to their left. */
 function align(block: readonly Anchor[]): void {
-  const byColumn = new Map<number, Anchor[]>();
-  for (const anchor of block.toSorted((a, b) => a.column - b.column)) {
-    if (!byColumn.has(anchor.column)) byColumn.set(anchor.column, []);
-    byColumn.get(anchor.column)!.push(anchor);
-  }
+  const sorted = block.toSorted((a, b) => a.column - b.column);
+  const byColumn = groupBy(sorted, ({ column }) => column);
   let shift = 0;
   for (const [column, anchors] of byColumn) {
     for (const { row, growth } of anchors) shift = Math.max(shift, growth + row.padding);

@@ -1,7 +1,7 @@
 // Collects the conditions under which an expression has a value, such as `b > 0` for `a \div b`. As
 // in TLC, an operand needs a value only if the operands to its left do not decide the result.
 
-import { pushTo } from '../../../base/collections/groupBy.ts';
+import { groupBy } from '../../../base/collections/groupBy.ts';
 import type { Span } from '../../spec/syntax.ts';
 import { allOf, implies } from '../logic/operators.ts';
 import { TRUE, type Expr } from '../logic/expr.ts';
@@ -28,12 +28,10 @@ export interface Context {
 /** Merges the conditions that have the same source location and reason. */
 function combine(conditions: readonly Condition[]): readonly Condition[] {
   if (conditions.length < 2) return conditions;
-  const groups = new Map<string, Condition[]>();
-  for (const each of conditions) {
-    const { module, line, column, endColumn } = each.span;
-    const key = `${module} ${line} ${column} ${endColumn} ${each.reason}`;
-    pushTo(groups, key, each);
-  }
+  const groups = groupBy(conditions, ({ span, reason }) => {
+    const { module, line, column, endColumn } = span;
+    return `${module} ${line} ${column} ${endColumn} ${reason}`;
+  });
   return [...groups.values()].map((group) => ({
     ...group[0]!,
     formula: allOf(group.map(({ formula }) => formula)),

@@ -3,7 +3,7 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { findGitRoot } from '../../../base/io/gitRoot.ts';
+import { findGitRoot } from '../../../base/io/findUpwards.ts';
 import { portablePath } from '../../../base/io/portablePath.ts';
 import { printable } from '../../../base/text/printable.ts';
 import { shellWord } from '../../../base/text/shellWord.ts';

@@ -6,7 +6,7 @@
 import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { attempt } from '../../../base/errors/attempt.ts';
-import { findGitRoot } from '../../../base/io/gitRoot.ts';
+import { findGitRoot } from '../../../base/io/findUpwards.ts';
 import { printable } from '../../../base/text/printable.ts';
 import { hasWindowsShell, shellWord } from '../../../base/text/shellWord.ts';
 import type { InitReport } from '../../../results/schemas/initReport.ts';
