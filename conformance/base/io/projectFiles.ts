@@ -1,6 +1,7 @@
 /** Lists the files of which a program may consist if Bisim cannot follow its imports. */
-import { readdirSync, realpathSync, statSync, type Dirent } from 'node:fs';
+import { readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '../errors/attempt.ts';
 
 /** These hold only installed packages, or what a compiler has written. */
 const foreignFolder = /^(?:\..*|node_modules|target|venv)$/;
@@ -12,7 +13,7 @@ export function findUnder(root: string, name: RegExp): Record<'files' | 'folders
   const linked = new Set<string>();
   // Each folder may add to this list.
   for (const folder of folders) {
-    for (const entry of entriesOf(folder)) {
+    for (const entry of attempt(() => readdirSync(folder, { withFileTypes: true })) ?? []) {
       const path = join(folder, entry.name);
       const isFolder = entry.isDirectory() || (entry.isSymbolicLink() && isNewFolder(path, linked));
       if (isFolder && !foreignFolder.test(entry.name)) folders.push(path);
@@ -24,11 +25,10 @@ export function findUnder(root: string, name: RegExp): Record<'files' | 'folders
 
 /** Links may form a cycle. */
 function isNewFolder(link: string, linked: Set<string>): boolean {
-  try {
-    return statSync(link).isDirectory() && linked.size < linked.add(realpathSync(link)).size;
-  } catch {
-    return false;
-  }
+  const target = attempt(() => statSync(link).isDirectory() && realpathSync(link));
+  if (!target || linked.has(target)) return false;
+  linked.add(target);
+  return true;
 }
 
 /** The folders that contain these files, directly or not, and in which Node looks for packages. */
@@ -36,12 +36,4 @@ export function foldersAbove(files: readonly string[]): string[] {
   const folders = new Set(files.map((file) => dirname(file)));
   for (const folder of folders) folders.add(dirname(folder));
   return [...folders].sort();
-}
-
-function entriesOf(folder: string): Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true });
-  } catch {
-    return [];
-  }
 }

@@ -4,15 +4,14 @@
  *
  * Sources are compared by content in every poll. There may be thousands of other files, such as data
  * and installed packages, so those are polled in turns.
- *
- * Invariant: a change outdates a run unless that run was seen to make it, or it recurs in run after
- * run, as the write of a child process does. A source with new content never counts as recurring.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '../errors/attempt.ts';
 import { inspect, type FileStamp } from './fileStamp.ts';
 import { foldersAbove } from './projectFiles.ts';
+import { RunChanges } from './runChanges.ts';
 
 interface Entry extends FileStamp {
   /** For a source, that of the last content that it had. */
@@ -21,24 +20,16 @@ interface Entry extends FileStamp {
   readonly isGone?: boolean;
 }
 
-/** A source that is rewritten with its old content may have had another when the run read it. */
-type Cause = 'edit' | 'rewrite' | 'unknown';
-
-/** For how many runs in a row a change can outdate them. */
-const repeatsMax: Readonly<Record<Cause, number>> = { edit: Infinity, rewrite: 1, unknown: 4 };
 const pathsPerPoll = 200;
 /** The time of a change comes from a clock that may lag by this much. */
 const clockLagMs = 20;
 
 function hashOf(path: string): string | undefined {
-  try {
-    const bytes = readFileSync(path);
-    if (bytes.length === 0) return undefined;
-    // A link may now lead to another package with the same package.json.
-    return createHash('sha256').update(realpathSync(path)).update(bytes).digest('hex');
-  } catch {
-    return undefined;
-  }
+  const [bytes, target] = attempt(() => [readFileSync(path), realpathSync(path)]) ?? [];
+  // A link may now lead to another package with the same package.json.
+  return bytes?.length
+    ? createHash('sha256').update(target!).update(bytes).digest('hex')
+    : undefined;
 }
 
 const keyOf = ({ view, path, names }: FileStamp): string => (names ? `${view} ${path}` : path);
@@ -50,12 +41,7 @@ export class WatchedFiles {
   #unpolled: string[] = [];
   /** The time of day at which the current run began, or infinity between runs. */
   #startMs = Infinity;
-  readonly #changes = new Map<string, Cause>();
-  /** The changed files that are older than the run, and so are not its temporary ones. */
-  readonly #lasting = new Set<string>();
-  readonly #written = new Set<string>();
-  readonly #removed = new Set<string>();
-  #repeats = new Map<string, number>();
+  #changes = new RunChanges();
   #wasEdited = false;
 
   get hasSources(): boolean {
@@ -64,24 +50,12 @@ export class WatchedFiles {
 
   /** Whether the latest runs have all been outdated by one change, which they may have made. */
   get isRecurring(): boolean {
-    return [...this.#repeats.values()].some((count) => count > 1);
+    return [...this.#changes.repeats.values()].some((count) => count > 1);
   }
 
   /** The paths that outdate the current or latest run, as far as the scans have seen. */
   get changed(): string[] {
-    const isUrgent = (path: string): boolean =>
-      this.#lasting.has(path) && this.#changes.get(path) !== 'rewrite' && this.#mayOutdate(path);
-    return this.#foreignChanges().filter((path) => !this.#isRunning || isUrgent(path));
-  }
-
-  /** For sources that are read unobserved, and may have been read since the run began. */
-  add(paths: Iterable<string>): void {
-    this.#add(paths, true);
-  }
-
-  /** The same for other files. */
-  addData(paths: Iterable<string>): void {
-    this.#add(paths, false);
+    return this.#isRunning ? this.#changes.urgent : [...this.#changes.causes.keys()];
   }
 
   /** `changeMs` is that of a `FileStamp`. */
@@ -89,16 +63,17 @@ export class WatchedFiles {
     return changeMs > 0 && changeMs < this.#startMs;
   }
 
-  #add(paths: Iterable<string>, areSources: boolean): void {
+  /** For files that are read unobserved, and may have been read since the run began. */
+  add(paths: Iterable<string>, kind: 'sources' | 'data' = 'sources'): void {
     for (const path of paths) {
       const now = inspect(path, 'inputs');
       const isNew = !this.#entries.has(keyOf(now));
-      this.noteRead(now, areSources);
+      this.noteRead(now, kind === 'sources');
       // A time in the future comes from the clock of another machine.
       const isRecent = now.changeMs >= this.#startMs - clockLagMs && now.changeMs <= Date.now() + 1;
       if (!isNew || !isRecent || now.names !== undefined) continue;
-      this.#changes.set(path, 'unknown');
-      if (areSources) this.#lasting.add(path);
+      this.#changes.causes.set(path, 'unknown');
+      if (kind === 'sources') this.#changes.lasting.add(path);
     }
   }
 
@@ -118,37 +93,30 @@ export class WatchedFiles {
   }
 
   noteChange(kind: 'write' | 'remove', path: string): void {
-    if (kind === 'remove') this.#removed.add(path);
-    else for (const each of [path, ...foldersAbove([path])]) this.#written.add(each);
+    if (kind === 'remove') this.#changes.removed.add(path);
+    else for (const each of [path, ...foldersAbove([path])]) this.#changes.written.add(each);
   }
 
   beginRun(): void {
     this.#startMs = Date.now();
-    this.#changes.clear();
-    this.#lasting.clear();
+    this.#changes = new RunChanges(this.#changes.repeats);
+  }
+
+  /** The files that are gone, or have had other content at any scan since the run began. */
+  findEdited(): string[] {
+    this.scan();
+    const { causes } = this.#changes;
+    for (const path of causes.keys()) if (this.#entries.get(path)?.isGone) causes.set(path, 'edit');
+    return [...causes.keys()].filter((path) => causes.get(path) !== 'rewrite');
   }
 
   /** Returns the recurring changes that no longer outdate a run, but may have been edits. */
   endRun(): string[] {
-    this.scan();
-    for (const path of this.#changes.keys())
-      if (this.#entries.get(path)?.isGone === true) this.#changes.set(path, 'edit');
-    const foreign = this.#foreignChanges();
-    const recurring = foreign.filter((path) => !this.#mayOutdate(path));
-    const doubtful = recurring.filter((path) => this.#changes.get(path) === 'unknown');
-    const keys = foreign
-      .filter((path) => this.#changes.get(path) !== 'edit')
-      .map((path) => this.#repeatKeyOf(path));
-    this.#repeats = new Map(keys.map((key) => [key, (this.#repeats.get(key) ?? 0) + 1]));
-    const outdating = new Set(foreign.filter((path) => !recurring.includes(path)));
-    for (const path of this.#changes.keys()) {
-      if (this.#isTemporary(path)) this.#entries.delete(path);
-      if (!outdating.has(path)) this.#changes.delete(path);
-    }
+    // A temporary file need not be watched any longer.
+    for (const path of this.findEdited())
+      if (!this.#changes.lasting.has(path) && !existsSync(path)) this.#entries.delete(path);
     this.#startMs = Infinity;
-    this.#written.clear();
-    this.#removed.clear();
-    return doubtful;
+    return this.#changes.settle();
   }
 
   /** Returns whether anything differs from the previous scan. */
@@ -193,34 +161,14 @@ export class WatchedFiles {
     this.#entries.delete(keyOf(known));
     this.#put({ ...now, hash, isGone });
     const cause = !isSource ? 'unknown' : hash === known.hash ? 'rewrite' : 'edit';
+    const { causes, lasting, repeats } = this.#changes;
     if (!this.#isRunning) {
       if (cause === 'rewrite' && !isGone && known.isGone !== true) return false;
-      for (const each of paths) this.#repeats.delete(each);
+      for (const each of paths) repeats.delete(each);
     }
-    if (isSource || this.isOlderThanRun(known.changeMs)) this.#lasting.add(path);
-    for (const each of paths)
-      if (this.#changes.get(each) !== 'edit') this.#changes.set(each, cause);
+    if (isSource || this.isOlderThanRun(known.changeMs)) lasting.add(path);
+    for (const each of paths) if (causes.get(each) !== 'edit') causes.set(each, cause);
     return true;
-  }
-
-  #foreignChanges(): string[] {
-    const isRemoved = (path: string): boolean =>
-      [path, ...foldersAbove([path])].some((each) => this.#removed.has(each));
-    return [...this.#changes.keys()].filter((path) => !this.#written.has(path) && !isRemoved(path));
-  }
-
-  #isTemporary(path: string): boolean {
-    return !this.#lasting.has(path) && !existsSync(path);
-  }
-
-  /** A child's log or temporary file may have another name in each run. */
-  #repeatKeyOf(path: string): string {
-    if (this.#lasting.has(path)) return path;
-    return existsSync(path) ? dirname(path) : '';
-  }
-
-  #mayOutdate(path: string): boolean {
-    return (this.#repeats.get(this.#repeatKeyOf(path)) ?? 0) < repeatsMax[this.#changes.get(path)!];
   }
 }
 

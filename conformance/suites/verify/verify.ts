@@ -108,8 +108,9 @@ export async function verifyProject(
   const recordedGuards = new Map(
     project.directories.flatMap((each) => readGuardRecord(join(project.root, each.specDirectory))),
   );
-  const changedFiles = new ChangedFiles(selectedSources(project, config, options));
-  changedFiles.noteEditsSince(loadedSinceMs, [config, ...(project.settingsFiles ?? [])]);
+  const sources = selectedSources(project, config, options);
+  const settings = [config, ...(project.settingsFiles ?? [])];
+  const changedFiles = new ChangedFiles(sources, settings, loadedSinceMs);
   const temporaryFolder = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   const releaseParser = keepParser();
   try {

@@ -9,6 +9,7 @@ import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import workerThreads, { type WorkerOptions } from 'node:worker_threads';
 import { isObject } from '../../../base/collections/isObject.ts';
+import { attempt } from '../../../base/errors/attempt.ts';
 import { inspect } from '../../../base/io/fileStamp.ts';
 import { fileUseDescriptor, type FileUse } from './fileUse.ts';
 
@@ -40,11 +41,8 @@ const ownFlag = `--require=${__filename}`;
 const seen = new Set<string>();
 
 function announce(use: FileUse): void {
-  try {
-    writeSync(fileUseDescriptor, `${JSON.stringify(use)}\n`);
-  } catch {
-    // The watcher has gone, and this process is about to end.
-  }
+  // It fails if the watcher has gone, and this process is about to end.
+  attempt(() => writeSync(fileUseDescriptor, `${JSON.stringify(use)}\n`));
 }
 
 function note(target: unknown, access: Access): void {
@@ -89,13 +87,10 @@ const isRecursive = (options: unknown): boolean =>
   isObject(options) && options['recursive'] === true;
 
 function pathsUnder(target: unknown): string[] {
-  try {
-    const folder = pathOf(target)!;
-    return readdirSync(folder, { recursive: true }).map((name) => join(folder, String(name)));
-  } catch {
-    // The call itself reports what is wrong with its path.
-    return [];
-  }
+  const folder = pathOf(target)!;
+  // The call itself reports what is wrong with its path.
+  const names = attempt(() => readdirSync(folder, { recursive: true })) ?? [];
+  return names.map((name) => join(folder, String(name)));
 }
 
 /** Node looks for a required file without `fs`, and reads nothing if that is missing. */

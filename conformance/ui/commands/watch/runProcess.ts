@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { attempt } from '../../../base/errors/attempt.ts';
 import { stopGraceMs } from '../../library/ownProcess.ts';
 import { fileUseDescriptor, type FileUse } from './fileUse.ts';
 import { runVariable, type RunOrder } from './watcherLink.ts';
@@ -27,15 +28,6 @@ function startEnvironment(): NodeJS.ProcessEnv {
   // oxlint-disable-next-line project/no-lenient-text -- Node decodes `process.env` in the same way.
   const entries = readFileSync(startEnvironmentPath, 'utf8').matchAll(/([^\0=]+)=([^\0]*)/g);
   return Object.fromEntries([...entries].map(([, name, value]) => [name!, value]));
-}
-
-/** The code's own child may be the one that never ends. */
-function killGroup({ pid }: ChildProcess): void {
-  try {
-    if (hasProcessGroups) process.kill(-pid!, 'SIGKILL');
-  } catch {
-    // The run has left no process.
-  }
 }
 
 export class RunProcess {
@@ -59,7 +51,8 @@ export class RunProcess {
     this.#ended = new Promise((resolve) => {
       child.on('close', resolve).on('error', () => resolve(null));
     });
-    child.on('exit', () => killGroup(child));
+    // The code's own child may be the one that never ends. Usually the run has left no process.
+    child.on('exit', () => hasProcessGroups && attempt(() => process.kill(-child.pid!, 'SIGKILL')));
   }
 
   get isAlive(): boolean {

@@ -33,7 +33,8 @@ export class UsedFiles {
     // Node reads these without `fs`.
     const folders = foldersAbove([path]).filter((folder) => !this.#scriptFolders.has(folder));
     for (const folder of folders) this.#scriptFolders.add(folder);
-    this.watched.addData(folders.map((folder) => join(folder, 'package.json')));
+    const manifests = folders.map((folder) => join(folder, 'package.json'));
+    this.watched.add(manifests, 'data');
   }
 
   /** A run's temporary copy of a source is new, or lies behind a link. */

@@ -55,7 +55,7 @@ async function watchRuns(command: CodeCommand, context: WatchContext): Promise<O
     // The reads of a child process or an add-on are not observed, so any source may be one.
     const { files, folders } = findUnder(root, sourceName);
     const variables = environmentFiles().map((path) => resolve(context.cwd, path));
-    watched.addData([...files, ...folders, ...packageFilesOf(root), ...variables]);
+    watched.add([...files, ...folders, ...packageFilesOf(root), ...variables], 'data');
     const { exitCode, output } = await ended;
     next = canStartEarly && !context.signal.aborted ? start() : undefined;
     if (exitCode === null || output === '') return resultOf(crashOf(command), command, each);
