@@ -6,12 +6,21 @@
  * `contentKey` calls that function, so whoever has a spec's syntax reads the text that its spans
  * refer to. A cache key may hash the stored text instead, which includes the algorithm.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { attempt } from '../../base/errors/attempt.ts';
 import { asciiModule } from './unicode/conversion.ts';
 
 /** No module that TLC can parse comes close to this size, so a larger file is not really a spec. */
 export const specBytesMax = 16 * 1024 * 1024;
+
+/** A file that cannot be read is not copied for TLC either, so it counts as missing. */
+export function readModuleIfPresent(path: string): string | undefined {
+  return attempt(() => {
+    const stats = statSync(path, { throwIfNoEntry: false });
+    return stats?.isFile() && stats.size <= specBytesMax ? readModule(path) : undefined;
+  });
+}
 
 const translationsByPath = new Map<string, { stored: string; current: string }>();
 

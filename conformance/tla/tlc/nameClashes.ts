@@ -8,7 +8,7 @@ import { basename, dirname, join, sep } from 'node:path';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { ownPackage } from '../../base/installation/packageVersion.ts';
 import { moduleNames, type ModuleNames } from '../modules/moduleNames.ts';
-import { readModule, specBytesMax } from '../modules/readModule.ts';
+import { readModuleIfPresent } from '../modules/readModule.ts';
 import type { SpecModules } from './stage.ts';
 
 interface Module extends ModuleNames {
@@ -31,16 +31,8 @@ function isShippedFolder(folder: string): boolean {
   return shippedRoots.some((root) => path.startsWith(root));
 }
 
-function textIn(folder: string, name: string): string | undefined {
-  const path = join(folder, `${name}.tla`);
-  try {
-    const stats = statSync(path, { throwIfNoEntry: false });
-    return stats?.isFile() && stats.size <= specBytesMax ? readModule(path) : undefined;
-  } catch {
-    // Whoever stages the spec reports an unreadable module.
-    return undefined;
-  }
-}
+const textIn = (folder: string, name: string): string | undefined =>
+  readModuleIfPresent(join(folder, `${name}.tla`));
 
 /** The files that the root imports. There are none unless a user's spec can reach a shipped folder. */
 function modulesOf({ module, libraryPaths = [], modules: generated = [] }: SpecModules): Modules {

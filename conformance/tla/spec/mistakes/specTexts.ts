@@ -1,9 +1,9 @@
 /** The user's modules by name, read when a diagnostic needs them. */
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { Advice } from '../../modules/moduleDiagnostic.ts';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
-import { readModule, specBytesMax } from '../../modules/readModule.ts';
+import { readModuleIfPresent } from '../../modules/readModule.ts';
 import type { SpecModules } from '../../tlc/stage.ts';
 import { SpecError } from '../specError.ts';
 import type { Span } from '../syntax.ts';
@@ -38,9 +38,9 @@ export class SpecTexts {
     const generated = this.spec.modules?.find((each) => each.name === name)?.text;
     for (const folder of this.#folders) {
       const path = join(folder, `${name}.tla`);
-      const stats = statSync(path, { throwIfNoEntry: false });
-      if (stats?.isFile() && stats.size <= specBytesMax)
-        return new ModuleText(this.nameOf(writtenModule(path)), generated ?? readModule(path));
+      const text = readModuleIfPresent(path);
+      if (text !== undefined)
+        return new ModuleText(this.nameOf(writtenModule(path)), generated ?? text);
     }
     const embedded = embeddedModules(this.spec).find((each) => each.name === name);
     if (embedded)

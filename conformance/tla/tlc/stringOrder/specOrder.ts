@@ -1,11 +1,11 @@
 // Computes the order in which TLC sorts the strings of a spec on disk, which determines the result
 // of CHOOSE. It depends on the text of the modules that TLC would load for the spec.
 
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isModule } from '../jarContents.ts';
 import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
-import { readModule, specBytesMax } from '../../modules/readModule.ts';
+import { readModuleIfPresent } from '../../modules/readModule.ts';
 import { zipEntries } from '../../../base/io/zipEntries.ts';
 import type { Jar } from '../jar.ts';
 import { guardPlaceholders } from '../placeholders.ts';
@@ -35,14 +35,8 @@ function readProvidedModule(
   const generated = modules?.find((each) => each.name === name);
   if (generated !== undefined) return generated.text;
   for (const folder of [dirname(module), ...libraryPaths]) {
-    const path = join(folder, `${name}.tla`);
-    try {
-      const file = statSync(path, { throwIfNoEntry: false });
-      if (file?.isFile() && file.size <= specBytesMax)
-        return guardPlaceholders(name, readModule(path));
-    } catch {
-      // An unreadable file is not copied for TLC either, so it counts as missing.
-    }
+    const text = readModuleIfPresent(join(folder, `${name}.tla`));
+    if (text !== undefined) return guardPlaceholders(name, text);
   }
   return undefined;
 }
