@@ -36,16 +36,11 @@ export function hashFiles(
  * modification are restored. Take it before the files are read.
  */
 export function stampFiles(paths: readonly string[]): string {
-  return hashParts(
-    paths.map((path) => {
-      try {
-        const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
-        return `${path} ${ino} ${size} ${mtimeNs} ${ctimeNs}`;
-      } catch {
-        return path;
-      }
-    }),
-  );
+  const stampOf = (path: string): string => {
+    const stats = attempt(() => statSync(path, { bigint: true }));
+    return `${path} ${stats?.ino} ${stats?.size} ${stats?.mtimeNs} ${stats?.ctimeNs}`;
+  };
+  return hashParts(paths.map(stampOf));
 }
 
 export interface StampedFiles {
@@ -71,11 +66,8 @@ export function isUnchanged(
 
 /** Recursively lists the files under a folder that pass the filter, sorted by path. */
 export function listFilesUnder(folder: string, shouldInclude: (path: string) => boolean): string[] {
-  const found: string[] = [];
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) found.push(...listFilesUnder(path, shouldInclude));
-    else if (shouldInclude(path)) found.push(path);
-  }
-  return found.sort();
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .flatMap((entry) => (entry.isDirectory() ? [] : join(entry.parentPath, entry.name)))
+    .filter(shouldInclude)
+    .sort();
 }

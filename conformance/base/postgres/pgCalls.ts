@@ -6,6 +6,7 @@
 import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
 import { Socket } from 'node:net';
+import { attempt } from '../errors/attempt.ts';
 import { wrapMethod } from '../runtime/wrapMethod.ts';
 import type { Address, Interceptor } from './confinement/use.ts';
 
@@ -32,11 +33,9 @@ interface Internals extends Address {
 
 /** Only a client resolves a connection string and the PG* variables. Creating one does not connect. */
 function addressOf(target: Internals): Address {
-  try {
-    return target.Client === undefined ? target : new target.Client(target.options);
-  } catch {
-    return {};
-  }
+  return (
+    attempt(() => (target.Client === undefined ? target : new target.Client(target.options))) ?? {}
+  );
 }
 
 function textOf(query: unknown): string {

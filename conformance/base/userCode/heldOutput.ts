@@ -4,6 +4,7 @@
  */
 import fs from 'node:fs';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { attempt } from '../errors/attempt.ts';
 import { counted } from '../text/quantities.ts';
 
 const showsAllKey = 'bisim.showsAllOutput';
@@ -35,12 +36,9 @@ export const showAllOutput = (): void => setEnvironmentData(showsAllKey, true);
 /** Writes Bisim's own text to standard error, in a thread that may hold its output. */
 export function writeOwnOutput(text: string): void {
   if (held === undefined) return void process.stderr.write(text);
-  try {
-    // A thread's stream would lose its last writes when the thread is terminated.
-    writeSync(2, text);
-  } catch {
-    // A closed or full pipe must not change the verdict.
-  }
+  // A thread's stream would lose its last writes when the thread is terminated. A closed or
+  // full pipe must not change the verdict.
+  attempt(() => writeSync(2, text));
 }
 
 /** Holds back what this thread writes to its standard streams from now on. */

@@ -54,7 +54,7 @@ function listPackageFiles(folder: string): string[] {
     const path = join(folder, entry.name);
     if (/^(node_modules|\.git)$|\.(d\.[cm]?ts|map|md)$/.test(entry.name)) return [];
     if (entry.isDirectory()) return listPackageFiles(path);
-    return entry.isFile() || (existsSync(path) && isFile(path)) ? path : [];
+    return entry.isFile() || isFile(path) ? path : [];
   });
 }
 

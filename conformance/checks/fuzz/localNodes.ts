@@ -1,6 +1,7 @@
 /** Serves the fuzzer's requests from a TypeScript cluster, with a deterministic runtime per node. */
 import { inspect } from 'node:util';
 import { z } from 'zod';
+import { attempt } from '../../base/errors/attempt.ts';
 import { errorOf } from '../replay/thrownError.ts';
 import { CallTimeLimit, isPromise, NoAnswer } from '../replay/running/callTimeLimit.ts';
 import { currentEnvironment } from '../../base/runtime/globals.ts';
@@ -169,11 +170,8 @@ export class LocalNodes implements Nodes {
     this.stoppedRuntimes.add(runtime);
     this.diskAudit.noteStop(disk, [node, host.send]);
     const stopNode = (): void => {
-      try {
-        if (node !== undefined) runtime.enter(() => this.cluster.stop?.(node), false);
-      } catch {
-        // A node that has crashed need not stop cleanly.
-      }
+      // A node that has crashed need not stop cleanly.
+      if (node !== undefined) attempt(() => runtime.enter(() => this.cluster.stop?.(node), false));
     };
     if (isCrash && this.cluster.stop !== undefined) this.diskAudit.watchCrash(disk, stopNode);
     else stopNode();

@@ -3,6 +3,7 @@
  * changes. The file has one JSON object per line, such as `{"from": 120, "to": 180, "label":
  * "partition"}`, in the history's time unit.
  */
+import { attempt } from '../../base/errors/attempt.ts';
 import type { Band } from '../../results/history/timeline.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { NotUtf8Error, readText } from '../../base/io/utf8.ts';
@@ -31,12 +32,7 @@ function readFaults(path: string): string {
 }
 
 function parseBand(line: string, location: string): Band {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(line);
-  } catch {
-    parsed = undefined;
-  }
+  const parsed = attempt((): unknown => JSON.parse(line));
   const { from, to, label } = (parsed ?? {}) as Record<string, unknown>;
   if (typeof from === 'number' && typeof to === 'number' && typeof label === 'string') {
     return { from, to, label };

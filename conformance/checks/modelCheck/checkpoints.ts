@@ -8,6 +8,7 @@
  */
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { attempt } from '../../base/errors/attempt.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { TlcVerdict } from '../../tla/tlc/result.ts';
 import type { Checkpoints } from '../../tla/tlc/flags.ts';
@@ -122,12 +123,7 @@ async function findLatestCheckpoint(
 
 async function requireSameSearch(folder: string, keys: readonly string[]): Promise<void> {
   const text = await readFile(join(folder, metadataFileName), 'utf8').catch(() => '{}');
-  let search: unknown;
-  try {
-    ({ search } = JSON.parse(text) as { search?: unknown });
-  } catch {
-    search = undefined;
-  }
+  const search = attempt(() => (JSON.parse(text) as { search?: unknown }).search);
   if (keys.some((key) => key === search)) return;
   throw new UsageError(
     'other-checkpoint',

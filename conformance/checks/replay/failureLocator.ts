@@ -3,6 +3,7 @@
  * that the model enables there. A "label" is an action with its arguments.
  */
 import { inspect } from 'node:util';
+import { attempt } from '../../base/errors/attempt.ts';
 import {
   type EdgeLabel,
   edgeSource,
@@ -116,11 +117,10 @@ export class FailureLocator {
   /** Formats a choice, which can be any JavaScript value, as TLA+ if possible. */
   choice(choice: unknown): string {
     const { values } = this.graph;
-    try {
-      return values.format(values.intern(choice as TlaValue));
-    } catch {
-      return inspect(choice, { depth: 4, breakLength: Infinity, sorted: true });
-    }
+    return (
+      attempt(() => values.format(values.intern(choice as TlaValue))) ??
+      inspect(choice, { depth: 4, breakLength: Infinity, sorted: true })
+    );
   }
 
   /** Undefined if no initial state leads to the node. */

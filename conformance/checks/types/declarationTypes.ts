@@ -4,6 +4,7 @@
 //
 // Invariant: An unknown type always carries the reason why it is unknown.
 
+import { attempt } from '../../base/errors/attempt.ts';
 import { UnsupportedError } from '../../tla/engine/entry/values.ts';
 import {
   byPrecedence,
@@ -75,11 +76,10 @@ export function constantType(types: ExpressionTypes, constant: Definition): TlaT
 }
 
 function typeOfCfgValue(table: ValueTable, { name, value }: CfgConstant): TlaType {
-  try {
-    return valueType(table.value(table.parse(value)));
-  } catch {
-    return unknownType(`the cfg gives ${name} a value that cannot be read: ${value}`);
-  }
+  return (
+    attempt(() => valueType(table.value(table.parse(value)))) ??
+    unknownType(`the cfg gives ${name} a value that cannot be read: ${value}`)
+  );
 }
 
 /**

@@ -17,11 +17,8 @@ export function useStored<T extends object>(
   const update = (change: Partial<T>): void => {
     const next = { ...current, ...change };
     setEdited({ ...edited, [key]: next });
-    try {
-      localStorage.setItem(key, JSON.stringify(next));
-    } catch {
-      // If storage is blocked or full, the settings last only until the page closes.
-    }
+    // If storage is blocked or full, the settings last only until the page closes.
+    attempt(() => localStorage.setItem(key, JSON.stringify(next)));
   };
   return [{ ...defaults, ...current }, update];
 }

@@ -32,11 +32,10 @@ export function selectedSources(
     ...models.flatMap(({ cfg, closure }) => [cfg, ...closure.files]),
     ...models.flatMap(({ binding }) => (binding ? filesAndSettingsOf(binding.closure) : [])),
     ...adapterCode.flatMap((folder) => adapterSources(resolve(root, folder))),
-    ...specs.flatMap(({ cfg, module }) => [
-      cfg,
-      ...filesOf(() => specClosure(module, libraries).files),
-    ]),
-    ...entries.flatMap((path) => filesOf(() => filesAndSettingsOf(codeClosure(path)))),
+    ...specs.map(({ cfg }) => cfg),
+    // Its task reports a file that cannot be read.
+    ...specs.flatMap(({ module }) => attempt(() => specClosure(module, libraries).files) ?? []),
+    ...entries.flatMap((path) => attempt(() => filesAndSettingsOf(codeClosure(path))) ?? []),
   ];
 }
 
@@ -45,8 +44,3 @@ const adapterSources = (folder: string): string[] =>
   findUnder(folder, sourceName).files.filter(
     (path) => !/[\\/](?:build|dist)[\\/]/.test(path.slice(folder.length)),
   );
-
-function filesOf(list: () => readonly string[]): readonly string[] {
-  // Its task reports a file that cannot be read.
-  return attempt(list) ?? [];
-}

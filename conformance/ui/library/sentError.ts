@@ -1,4 +1,5 @@
 /** Carries an error to another process. A clone would lose its class and its own fields, such as `code` and `next`. */
+import { attempt } from '../../base/errors/attempt.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { HistoryError } from '../../base/errors/historyError.ts';
@@ -38,12 +39,10 @@ export interface SentError {
 const causesMax = 5;
 
 function fieldsOf({ name, message, stack, cause: _, ...rest }: Error): object {
-  try {
-    return structuredClone({ ...rest, name, message, stack });
-  } catch {
-    // An error of the user's code may hold a function.
-    return { name, message, stack };
-  }
+  // An error of the user's code may hold a function.
+  return (
+    attempt(() => structuredClone({ ...rest, name, message, stack })) ?? { name, message, stack }
+  );
 }
 
 /** A runner prints the causes too, and one of a driver may quote its URL. */

@@ -5,6 +5,7 @@
 // - The monitored process is delayed only by the time that it takes to copy a step.
 // - An error in the monitor is never thrown into the monitored process.
 
+import { attempt } from '../../base/errors/attempt.ts';
 import type { CodeView } from '../../project/binding/binding.ts';
 import { exhaustiveFieldList, rejectUnknownOptions } from '../../project/binding/fields.ts';
 import { WorkerPool, resolveWorkerPath } from '../../project/tasks/workerPool.ts';
@@ -196,11 +197,8 @@ class StepMonitor<S> implements StepWatch<S> {
     this.#isStopped = true;
     this.#error = error;
     void this.close();
-    try {
-      this.#options.onEnded?.(error);
-    } catch {
-      // An error in the callback must not harm the monitored process either.
-    }
+    // An error in the callback must not harm the monitored process either.
+    attempt(() => this.#options.onEnded?.(error));
   }
 
   async close(): Promise<void> {

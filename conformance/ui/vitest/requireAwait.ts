@@ -1,5 +1,6 @@
 /** Makes a test wait for its checks. Otherwise, a missing `await` would pass anything. */
 import { onTestFailed, onTestFinished, type TestContext } from 'vitest';
+import { attempt } from '../../base/errors/attempt.ts';
 import { ConformanceError } from '../../base/errors/conformanceError.ts';
 
 /** Returns false if the check cannot be scheduled. */
@@ -25,11 +26,10 @@ export function afterTestPasses(
 
 /** Does nothing outside a test, or in a concurrent one. */
 export function afterTestFails(cleanUp: () => Promise<void>): void {
-  try {
-    onTestFailed(({ task }) => (task.concurrent === true ? undefined : cleanUp()), Infinity);
-  } catch {
-    // The work then ends with Vitest's worker.
-  }
+  // If this throws, the work ends with Vitest's worker.
+  attempt(() =>
+    onTestFailed(({ task }) => (task.concurrent === true ? undefined : cleanUp()), Infinity),
+  );
 }
 
 type Task = TestContext['task'];

@@ -26,6 +26,7 @@ import { sendGuard } from '../../../base/userCode/sendGuard.ts';
 import { closeSharedStores } from '../../../base/runtime/storeHost.ts';
 import { inCloseScope } from '../../../base/runtime/storeScopes.ts';
 import type { SubjectRuntime } from '../../../base/runtime/subjectRuntime.ts';
+import { attempt } from '../../../base/errors/attempt.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { ValueTable } from '../../../tla/value/table.ts';
@@ -61,11 +62,7 @@ export interface OpenCall {
 /** Identifies a choice across instances: by its value, or by position if it is not a TLA+ value. */
 export function choiceKey(values: ValueTable, choice: unknown, position: number): string {
   if (choice === undefined) return '';
-  try {
-    return String(values.intern(choice as TlaValue));
-  } catch {
-    return `#${position}`;
-  }
+  return attempt(() => String(values.intern(choice as TlaValue))) ?? `#${position}`;
 }
 
 /** Like `choiceKey`, but independent of the value table, so that it can be saved. */

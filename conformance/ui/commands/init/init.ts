@@ -18,6 +18,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { attempt } from '../../../base/errors/attempt.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import type { InitReport } from '../../../results/schemas/initReport.ts';
 import { baselinePathOf } from '../../../base/io/configNames.ts';
@@ -206,11 +207,8 @@ const missingFolders = (path: string): string[] =>
 function rollBack(files: readonly string[], folders: readonly string[]): void {
   for (const file of files) rmSync(file, { force: true });
   for (const folder of folders) {
-    try {
-      rmdirSync(folder);
-    } catch {
-      // The directory was never created, or another process has since put files in it.
-    }
+    // It may never have been created, or another process may have put files in it.
+    attempt(() => rmdirSync(folder));
   }
 }
 
