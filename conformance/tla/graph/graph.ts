@@ -7,7 +7,6 @@
  * - Every node index is less than `nodeCount`.
  * - Equal states have the same node index.
  */
-import { partitionPoint } from '../../base/collections/partitionPoint.ts';
 import type { TlaValue } from '../value/value.ts';
 import type { StateText } from '../value/stepText.ts';
 import type { ValueTable } from '../value/table.ts';
@@ -98,7 +97,14 @@ export function assertComplete(graph: StateGraph, counts: GraphCounts): void {
  * loops.
  */
 export function edgeSource(graph: StateGraph, edge: number): number {
-  return partitionPoint(graph.edgeOffset, (offset) => offset <= edge) - 1;
+  let low = 0;
+  let high = graph.nodeCount;
+  while (high - low > 1) {
+    const middle = (low + high) >> 1;
+    if (graph.edgeOffset[middle]! <= edge) low = middle;
+    else high = middle;
+  }
+  return low;
 }
 
 /** The states of a graph or of a trace. */
