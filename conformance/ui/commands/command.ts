@@ -19,6 +19,7 @@ import { parsed, repeatable, toggle, type argument, type argumentList } from './
 import type { FlagsOf } from './options.ts';
 import { onTerminationSignal } from '../../base/io/signals.ts';
 import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
+import { nextTurn } from '../../base/runtime/realTimers.ts';
 import { StrayErrors } from '../../base/userCode/strayErrors.ts';
 import { endProcess, pendingTimers, refuseExits } from './processEnd.ts';
 import { watcherLink } from './watch/watcherLink.ts';
@@ -125,6 +126,8 @@ export function defineCommand<FlagTable>(definition: CommandDefinition<FlagTable
   const { name, brief, fullDescription, positional, flags, load } = definition;
   const loader = async () => {
     const body = await load();
+    // Node loads modules without a turn of its event loop, in which alone it delivers a signal.
+    await nextTurn();
     type ParsedFlags = FlagsOf<FlagTable> & CommandFlags;
     return function (this: CliContext, flagValues: ParsedFlags, ...rest: [string, ...string[]]) {
       if (flagValues.verbose) showAllOutput();
