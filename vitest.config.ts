@@ -56,22 +56,6 @@ const certificateVariables = {
   BISIM_EXTRA_CA_CERTS: certificates,
 };
 
-/**
- * Most tests end before V8's optimizing compiler has paid for itself, so it starts later and inlines less.
- * The heap starts large and is scavenged by one thread, because other workers need the other cores.
- * This is tuned for Node 20: later versions have a cheaper intermediate tier, and lack the first flag.
- */
-const execArgv = process.versions.node.startsWith('20.')
-  ? [
-      '--interrupt-budget=250000',
-      '--max-inlined-bytecode-size-cumulative=150',
-      '--wasm-tiering-budget=1000000000',
-      '--min-semi-space-size=16',
-      '--initial-old-space-size=512',
-      '--no-parallel-scavenge',
-    ]
-  : [];
-
 /** Node loads these itself. This must be a RegExp: Vitest takes a string for a package in node_modules. */
 const builtFiles = /\/dist\/(src|conformance|test)\//;
 
@@ -87,7 +71,6 @@ const tags = [
 const common = {
   // The commands that Bisim prints must not depend on the package manager that runs the tests.
   env: { ...certificateVariables, npm_config_user_agent: '' },
-  execArgv,
   tags,
   setupFiles: ['test/seedProperties.ts', 'test/realTimePriority.ts', 'test/keepParser.ts'],
   server: { deps: { external: [builtFiles] } },
@@ -126,12 +109,12 @@ function projectsFor(selected: readonly string[], settings: object): TestProject
     const include = selected.filter((path) => paths.test(path) && unassigned.delete(path));
     const plugins = name === 'mocked' ? [] : [built];
     const test = { ...common, ...settings, name, include, isolate };
-    return include.length === 0 ? [] : { plugins, test };
+    return include.length === 0 ? [] : { extends: false as const, plugins, test };
   });
 }
 
 const inPackageStage = (path: string): boolean =>
-  /^test\/repository\/(package|installedPackage|otherNode)\./.test(path);
+  /^test\/repository\/(package|installedPackage)\./.test(path);
 const isSlow = (path: string): boolean => path.endsWith('.slow.test.ts');
 
 /**

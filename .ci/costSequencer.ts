@@ -7,7 +7,6 @@
 import { readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { groupBy } from '../conformance/base/collections/groupBy.ts';
 import type { Shard } from '../conformance/checks/replay/shards/shard.ts';
 import { namesInShard } from '../conformance/suites/verify/shards.ts';
 
@@ -43,6 +42,6 @@ export class CostSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
     sorted.sort((a, b) => secondsOf(pathOf(b)) - secondsOf(pathOf(a)));
-    return [...groupBy(sorted, ({ project }) => project.name).values()].flat();
+    return [...Map.groupBy(sorted, ({ project }) => project.name).values()].flat();
   }
 }

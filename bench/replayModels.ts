@@ -12,7 +12,6 @@ import { join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import type * as modelGraph from '../conformance/checks/modelCheck/modelGraph.ts';
-import { delayOptimization } from '../conformance/ui/commands/v8Tuning.ts';
 import type * as config from '../conformance/config.ts';
 import type * as projects from '../conformance/project/config/bindModels.ts';
 import type { RunContext } from '../conformance/project/tasks/runContext.ts';
@@ -24,9 +23,6 @@ import { cacheFolder } from '../conformance/base/cache/cacheFolder.ts';
 const { values: flags } = parseArgs({
   options: { only: { type: 'string', default: 'MCReplication-' }, against: { type: 'string' } },
 });
-
-// `verify` does the same.
-delayOptimization();
 
 const checkouts = ['.', ...(flags.against === undefined ? [] : [flags.against])].map((path) =>
   resolve(path),

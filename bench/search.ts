@@ -38,7 +38,6 @@ interface Measurement {
 const searchScript = `
   const [toolkit, job] = process.argv.slice(1);
   const { model, workers, statesMax } = JSON.parse(job);
-  (await import(toolkit + 'ui/commands/v8Tuning.js')).tuneForSearch();
   const { loadProgram } = await import(toolkit + 'tla/engine/loadProgram.js');
   const { exploreYielding } = await import(toolkit + 'tla/engine/explore.js');
   const program = await loadProgram(model);

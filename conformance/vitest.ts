@@ -23,29 +23,29 @@ export { bisimPlugin } from './ui/vitest/specFilesPlugin.ts';
 export type { ConformOptions };
 
 declare module 'vitest' {
-  interface Matchers<T> {
+  interface Matchers<R, T> {
     /**
      * Asserts that the binding conforms to its model on every edge of the state graph, or on paths
      * that together cover it. It may be given by its path, relative to the test file. Must be awaited.
      */
-    toConform(this: Matchers<T>, options?: ConformOptions): Promise<void>;
+    toConform(this: Matchers<R, T>, options?: ConformOptions): Promise<void>;
     /**
      * Asserts that a trace file or a list of steps (`{ action, args, state }`, possibly partial)
      * is a behaviour of the binding's spec, as `bisim validate` does. Must be awaited.
      */
     toBeBehaviorOf(
-      this: Matchers<T>,
+      this: Matchers<R, T>,
       binding: Pick<AnyBinding | AnyRunningBinding, 'name' | 'spec'> | string | URL,
       options?: { readonly model?: string },
     ): Promise<void>;
     /** Asserts that the history is linearizable under `model` (default: `kv`). */
     toBeLinearizable(
-      this: Matchers<T>,
+      this: Matchers<R, T>,
       model?: string | HistoryModel,
       options?: { readonly form?: HistoryForm },
     ): void;
     /** Asserts that the spec allows the step `[before, after]`, as `action` if given. */
-    toBeStepOf<S>(this: Matchers<readonly [S, S]>, oracle: StepOracle<S>, action?: string): void;
+    toBeStepOf<S>(this: Matchers<R, readonly [S, S]>, oracle: StepOracle<S>, action?: string): void;
   }
 }
 

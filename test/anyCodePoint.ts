@@ -2,7 +2,7 @@
  * The unit of a generated string: any code point but a surrogate. fast-check's unit `binary` has the
  * same values, but first builds a table of them all, which takes seconds and 100 MB in every process.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const firstSurrogate = 0xd800;
 const surrogateCount = 0x800;

@@ -2,7 +2,7 @@
  * Declares a property test. `it.prop` of @fast-check/vitest does the same, but importing it takes
  * seconds in every process: it builds each permutation of Vitest's modifiers.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { it } from 'vitest';
 
 /** Hooks such as `beforeEach` run once for the test, and not for each generated input. */
@@ -13,7 +13,10 @@ export function forAll<Inputs extends [unknown, ...unknown[]]>(
   return (title, predicate, timeoutMs) => {
     const holds = async (inputs: Inputs): Promise<boolean> =>
       (await predicate(...inputs)) !== false;
-    const property = fc.asyncProperty<Inputs>(...arbitraries, (...inputs) => holds(inputs));
+    const property = fc.property<Inputs>(...arbitraries, (...args) =>
+      // The last argument is fast-check's own.
+      holds(args.slice(0, -1) as Inputs),
+    );
     it(title, () => fc.assert(property, parameters), timeoutMs);
   };
 }

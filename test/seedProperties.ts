@@ -1,5 +1,5 @@
 /** Runs before each test file, so that a property test without a seed of its own repeats in CI. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isLong } from './tier.ts';
 
 const seed = process.env['BISIM_SEED'] ?? (isLong ? undefined : '1');

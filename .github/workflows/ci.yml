@@ -45,10 +45,9 @@ jobs:
         with:
           # The mixed-version test builds the last release from the history.
           fetch-depth: 0
-      # The oldest supported version. `.ci/run` installs Node 26 itself.
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
           cache-dependency-path: |
             package-lock.json
@@ -56,7 +55,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 21
+          java-version: 25
       # `.ci/run` can install these only as root, and would otherwise skip the tests that need them.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus postgresql
       - run: .ci/run ${{ matrix.stage }}
@@ -87,12 +86,12 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 21
+          java-version: 25
       - run: .ci/run ${{ matrix.stage }}
       - if: always()
         uses: actions/upload-artifact@v6
@@ -112,7 +111,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
       - uses: actions/download-artifact@v6
         with:
@@ -126,24 +125,20 @@ jobs:
       fail-fast: false
       matrix:
         script: [verify, test]
-        platform:
-          - { os: ubuntu-latest, node: 22 }
-          - { os: ubuntu-latest, node: 24 }
-          - { os: macos-latest, node: 24 }
-          - { os: windows-latest, node: 24 }
-    runs-on: ${{ matrix.platform.os }}
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
     # Some tests use POSIX signals, file modes and symbolic links. `verify` must pass on Windows too.
-    continue-on-error: ${{ matrix.platform.os == 'windows-latest' && matrix.script == 'test' }}
+    continue-on-error: ${{ matrix.os == 'windows-latest' && matrix.script == 'test' }}
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.platform.node }}
+          node-version: 26
           cache: npm
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 21
+          java-version: 25
       - run: npm ci
       - run: npm run ${{ matrix.script }}

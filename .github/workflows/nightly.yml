@@ -20,12 +20,12 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 21
+          java-version: 25
       - run: npm ci
       - run: npm run long -- --shard ${{ matrix.shard }}/8 --reporter html=reports/long.html
       - if: always()
@@ -52,7 +52,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
           cache-dependency-path: |
             package-lock.json
@@ -60,7 +60,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 21
+          java-version: 25
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus postgresql podman
       - run: npm ci
       - run: npm run test:all -- --shard ${{ matrix.shard }}/8
@@ -77,7 +77,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
           cache-dependency-path: |
             package-lock.json
@@ -85,6 +85,6 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 21
+          java-version: 25
       - run: npm ci
       - run: npm run case-studies

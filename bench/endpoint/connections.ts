@@ -47,7 +47,7 @@ export class ConnectionPool {
     let bytes: Buffer = Buffer.alloc(0);
     socket.setNoDelay();
     socket.once('connect', () => this.#release(socket));
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk]);
       const response = parseResponse(bytes);
       if (response === undefined) return;

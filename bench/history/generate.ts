@@ -3,7 +3,6 @@
  * each operation takes effect at one moment between its call and its return. A stale read or a lost
  * write can be injected.
  */
-import { groupBy } from '../../conformance/base/collections/groupBy.ts';
 
 export interface GeneratedSet {
   readonly clients: number;
@@ -101,7 +100,7 @@ function runCollection({ kind, bug, retried }: GeneratedSet, calls: Call[]): str
   const bugTime = calls[Math.floor(calls.length * 0.7)]!.invoke;
   let isBugDone = bug === 'none';
   let head = 0;
-  const attempts = groupBy(retried ? calls : [], ({ value }) => value);
+  const attempts = Map.groupBy(retried ? calls : [], ({ value }) => value);
   // An attempt of unknown outcome could take effect late, and so excuse a value that is held back.
   const isTarget = (value: unknown): boolean =>
     !retried || attempts.get(value)!.filter(({ known }) => known || bug === 'stale').length > 1;

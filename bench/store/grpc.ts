@@ -44,7 +44,7 @@ export class GrpcConnection {
 
   constructor({ host, port }: Address) {
     this.#socket = connect({ host, port, noDelay: true });
-    this.#socket.on('data', (chunk) => this.#read(chunk));
+    this.#socket.on('data', (chunk: Buffer) => this.#read(chunk));
     this.#socket.on('error', (error) => this.#fail(error));
     this.#socket.on('close', () => this.#fail(new Error('the gRPC connection was closed')));
     this.#write(types.settings, flags.none, 0, Buffer.alloc(0));

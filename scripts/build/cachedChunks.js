@@ -1,5 +1,5 @@
 /**
- * Lets the large chunks of a bundle load from V8's code cache, which Node 20 offers only for scripts.
+ * Lets the large chunks of a bundle load from V8's code cache, which we can use only for scripts.
  * The body of such a chunk becomes a function in NAME-script.js. The chunk keeps its imports and its
  * exports, so Node still links the modules, and evaluates them in the same order:
  *

@@ -48,7 +48,7 @@ export function waitForShutdown(): Promise<void> {
     if (!process.connected) done();
   }).then(() => {
     // An open IPC channel with a listener would keep the process alive.
-    if (process.connected) process.disconnect();
+    if (process.connected) process.disconnect?.();
   });
 }
 
@@ -78,6 +78,6 @@ export async function runReportingErrors(name: string, run: () => Promise<void>)
     process.stderr.write(`triad ${name}: ${message}${hint}\n`);
     const failureCode = error instanceof DiskFailed ? diskFailedCode : 1;
     process.exitCode = error instanceof BadConfig ? 2 : failureCode;
-    if (process.connected) process.disconnect();
+    if (process.connected) process.disconnect?.();
   }
 }

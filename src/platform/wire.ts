@@ -95,7 +95,7 @@ function createLink(socket: Socket, events: LinkEvents, identity?: Identity): Wa
   };
   socket.setNoDelay(true);
   socket.setKeepAlive(true, keepAliveMs);
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     try {
       reader.add(chunk);
       for (let content = reader.next(); content !== undefined; content = reader.next()) {

@@ -1,8 +1,7 @@
 /**
  * End-to-end tests of the installed package: every subcommand, and the library under `node:test`,
- * Jest and Mocha. CI runs their commands on Node 26, with `npm run test:package`, and the nightly workflow on Node 20.
+ * Jest and Mocha. `npm run test:package` runs them.
  */
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   cpSync,
@@ -15,7 +14,7 @@ import {
 } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished, vi } from 'vitest';
 import { subcommandsFor } from '../../conformance/ui/commands/subcommands.ts';
 import { deferredIf } from '../tier.ts';
@@ -28,11 +27,6 @@ import {
   type ProcessResult,
 } from './packedPackage.ts';
 
-/** `.ci/withNode` sets this to the folder of the Node that the commands below must use. */
-const otherNode = process.env['BISIM_OTHER_NODE'];
-const node = otherNode === undefined ? process.execPath : join(otherNode, 'node');
-const nodeMajor = /\d+/.exec(execFileSync(node, ['--version'], { encoding: 'utf8' }))![0];
-
 let folder = '';
 let productionProject = '';
 
@@ -41,8 +35,7 @@ const bisim = (...args: string[]): ProcessResult =>
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'bisim-installed-'));
-  if (otherNode !== undefined) vi.stubEnv('PATH', otherNode + delimiter + process.env['PATH']);
-  // Node 22 and later then compile each module once for all the processes below.
+  // Node then compiles each module once for all the processes below.
   vi.stubEnv('NODE_COMPILE_CACHE', join(folder, 'compiled'));
   productionProject = join(folder, 'production install');
   cpSync(inject('installation').project, productionProject, {
@@ -123,11 +116,11 @@ describe.skipIf(!hasJava)('every subcommand of the installed package, with every
 
   it.each(commands)('%s', expectReports);
 
-  it(`ran verify on Node ${nodeMajor}`, () => {
+  it('ran verify', () => {
     const report = readFileSync(join(productionProject, 'verify.json'), 'utf8');
     expect(JSON.parse(report)).toMatchObject({
       verdict: 'ok',
-      environment: { node: expect.stringMatching(`^${nodeMajor}\\.`) as unknown },
+      environment: { node: process.versions.node },
     });
   });
 
@@ -233,12 +226,10 @@ describe.skipIf(!hasJava)('the library, in other test runners', () => {
           join(project, 'conformance.test.mjs'),
           example.replace('node:test', runner) + parity,
         );
-        const { exit, out, err } = run('bash', ['-c', command], project, {
-          EXPECTED_NODE: nodeMajor,
-        });
+        const { exit, out, err } = run('bash', ['-c', command], project);
         expect(exit, out + err).toBe(0);
-        // The example has two tests, and parity.mjs has four besides those of the cases.
-        expect(Number(summary.exec(out + err)?.[1])).toBe(2 + 4 + 2 * cases.length);
+        // The example has two tests, and parity.mjs has three besides those of the cases.
+        expect(Number(summary.exec(out + err)?.[1])).toBe(2 + 3 + 2 * cases.length);
       },
     );
   }

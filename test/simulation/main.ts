@@ -6,7 +6,6 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { deserialize } from 'node:v8';
 import type { ModelBehaviour } from 'bisim';
-import { delayOptimization } from '../../conformance/ui/commands/v8Tuning.ts';
 import { cellsMatching } from './cells.ts';
 import { diagramHtml } from './diagram.ts';
 import type { FrameTransit, LogLine } from './diagram.ts';
@@ -268,7 +267,6 @@ async function reportFailure(failed: SimulationResult, original: SimulationOptio
   printFailure(`  repeat: ${command}\n  diagram: ${path}`);
 }
 
-delayOptimization();
 const startMs = performance.now();
 const failuresMax = numericFlag('failures', cellNames === undefined ? 5 : Infinity);
 const operationsMax = numericFlag('operations');

@@ -1,6 +1,6 @@
 /**
  * Runs the toolkit's large scripts from V8's code cache, so that a thread need not compile them again.
- * Node's own compile cache is missing from Node 20, and would also hold users' code, which then has no
+ * Node's own compile cache would also hold users' code, which then has no
  * counters for coverage.
  *
  * Invariant: the cache only saves time. V8 itself compares little more than the length of the source,

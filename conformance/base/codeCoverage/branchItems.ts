@@ -1,6 +1,5 @@
 /** Identifies the branches that never ran by their content, for a baseline. */
 import { readFileSync } from 'node:fs';
-import { groupBy } from '../collections/groupBy.ts';
 import { isFile } from '../io/isFile.ts';
 import { fingerprintOf, withoutLayout } from '../text/fingerprint.ts';
 import type { CodeSite, GapItem } from '../verdict/findings.ts';
@@ -21,7 +20,7 @@ export function branchItems(
     const name = withoutLayout(functionOf(block).text);
     return `${name}#${fingerprintOf([block.file, block.syntax ?? ''])}`;
   };
-  const blocksBySyntax = groupBy(blocks, syntaxOf);
+  const blocksBySyntax = Map.groupBy(blocks, syntaxOf);
   const siteOf = (branch: CodeBlock): CodeSite => {
     const syntax = syntaxOf(branch);
     const copies = blocksBySyntax.get(syntax)!.length;

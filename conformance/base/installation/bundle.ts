@@ -27,7 +27,7 @@ export function preferBundle(module: URL): URL {
 
 /**
  * Resolves a worker's module relative to the URL `baseUrl`. Returns undefined if it is not built,
- * because Node 20 can only load built code in a worker.
+ * because Node cannot run our sources by stripping their types.
  */
 export function findBuiltWorker(name: string, baseUrl: string): string | undefined {
   const path = fileURLToPath(preferBundle(new URL(name, baseUrl)));

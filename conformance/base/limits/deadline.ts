@@ -1,7 +1,6 @@
 /**
- * Runs `work` with a signal that also aborts, with a `TimeoutError`, after the time limit. It uses
- * its own timer, because Node 20 may garbage-collect an `AbortSignal.timeout` that only
- * `AbortSignal.any` refers to.
+ * Runs `work` with a signal that also aborts, with a `TimeoutError`, after the time limit. Unlike
+ * that of `AbortSignal.timeout`, its timer ends with the work.
  */
 export async function withDeadline<T>(
   signal: AbortSignal,

@@ -1,6 +1,6 @@
 /**
- * The cores and the memory that this process may use. Node 20 ignores a container's CPU quota, and
- * the limits of a control group's ancestors, so this module reads them itself.
+ * The cores and the memory that this process may use. Node ignores the limits of a control
+ * group's ancestors, so this module reads them itself.
  *
  * Node's modules are loaded on demand, because code that also runs in a browser imports this one.
  */

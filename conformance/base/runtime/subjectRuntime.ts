@@ -6,6 +6,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { createRequire } from 'node:module';
 import type * as FastCheck from 'fast-check';
+import type * as Xorshift from 'pure-rand/generator/xorshift128plus';
 import { captureSite } from './callSites.ts';
 import { InjectedFault, type Controller, type Pause, type StoreCall } from './controller.ts';
 import type { PendingTimer } from './droppedTimers.ts';
@@ -486,6 +487,11 @@ function isUsingFiles(): boolean {
 
 /** Loads fast-check lazily: that takes tens of milliseconds, and most bindings never pause. */
 function createScheduler(seed: number): FastCheck.Scheduler {
-  const fc = createRequire(import.meta.url)('fast-check') as typeof FastCheck;
-  return fc.sample(fc.scheduler(), { seed, numRuns: 1 })[0]!;
+  const require = createRequire(import.meta.url);
+  const fc = require('fast-check') as typeof FastCheck;
+  const { xorshift128plus } = require('pure-rand/generator/xorshift128plus') as typeof Xorshift;
+  // This is the first value of `fc.sample`, which is async. Saved failures depend on its order.
+  const generator = xorshift128plus(seed);
+  generator.jump();
+  return fc.scheduler().generate(new fc.Random(generator), undefined).value;
 }

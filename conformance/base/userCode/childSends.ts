@@ -8,11 +8,9 @@ const localCommand = /^(cd|echo|printf|export|set|unset|exit|true|false|test|\[|
 /** `args` is the command line of a child, which is empty for a thread. */
 export function childSends(args: readonly string[]): Send[] {
   if (args.length === 0) return [{ host: 'thread' }];
-  return (
-    commandsOf(args)
-      .filter(({ program, words }) => program !== words[0] || !localCommand.test(program))
-      // The compiler's helper, which loaders such as tsx start, only answers its parent.
-      .filter(({ program }) => program !== 'esbuild')
-      .map(({ program }) => ({ host: `process:${program || 'sh'}` }))
-  );
+  return commandsOf(args)
+    .filter(({ program, words }) => program !== words[0] || !localCommand.test(program))
+    // The compiler's helper, which loaders such as tsx start, only answers its parent.
+    .filter(({ program }) => program !== 'esbuild')
+    .map(({ program }) => ({ host: `process:${program || 'sh'}` }));
 }

@@ -16,7 +16,11 @@ export function readSourceMap(path: string, code: string): ScriptMap | undefined
   const json = inline ? Buffer.from(inline, 'base64') : readFileSync(mapPath);
   const payload = JSON.parse(json.toString()) as SourceMapPayload;
   const folder = resolve(dirname(mapPath), payload.sourceRoot ?? '');
-  return { mapPath, payload, files: payload.sources.map((source) => resolve(folder, source)) };
+  return {
+    mapPath,
+    payload,
+    files: payload.sources.map((source) => resolve(folder, source ?? '')),
+  };
 }
 
 /** The TypeScript file of the same name, beside a JavaScript file or in `src`. */

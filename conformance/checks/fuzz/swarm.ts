@@ -4,7 +4,6 @@
  * change during the run. Each run also draws its own weight for each kind of choice, and leaves
  * some rare kinds out altogether (swarm testing: Groce et al., ISSTA 2012).
  */
-import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import { Random } from '../../base/runtime/random.ts';
 import {
   choicesOf,
@@ -51,7 +50,7 @@ export class SwarmScheduler implements Scheduler {
   }
 
   private weightOf({ kind, rank }: Choice): number {
-    return getOrInsert(this.weights, kind, () => {
+    return this.weights.getOrInsertComputed(kind, () => {
       const stream = kind
         .split('')
         .reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) | 0, 0);

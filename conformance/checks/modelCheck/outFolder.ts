@@ -12,7 +12,7 @@ export async function ensureOutputFolder(path: string): Promise<void> {
   try {
     makeFolder(path);
   } catch (cause) {
-    // The error code is unreliable here: on a read-only disk, Node 20 reports ENOENT for the new
+    // The error code is unreliable here: on a read-only disk, Node may report ENOENT for the new
     // directory.
     const message = `the folder ${path} cannot be made: ${(cause as Error).message}`;
     throw new EnvironmentError('disk', message, advice, cause);

@@ -1,7 +1,6 @@
 // Decodes the values of one recorded run by the types that the spec has under that run's constants.
 // Types are inferred on first use, so a run of plain numbers and strings does not pay for them.
 
-import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import { TermReader } from '../../tla/engine/entry/terms.ts';
 import { noteRetained } from '../../base/limits/heapLimit.ts';
 import { BadValueError } from '../../project/recording/decodeValue.ts';
@@ -81,7 +80,7 @@ class ModelTypes {
   /** The type of a parameter that these actions share. */
   argument(actions: readonly string[], param: string): TlaType {
     const key = `${actions.join()} ${param}`;
-    return getOrInsert(this.#arguments, key, () =>
+    return this.#arguments.getOrInsertComputed(key, () =>
       joinAll(actions.flatMap((action) => this.#argumentTypes(action, param))),
     );
   }

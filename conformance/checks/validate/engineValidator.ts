@@ -7,7 +7,6 @@
 // - A trace (`PlannedTrace`) has the recordings of one run, merged in clock order: by timestamp, as
 //   far as causality permits. Clocks can disagree, so that need not be the real order.
 
-import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import {
   isStackOverflow,
   LimitReached,
@@ -301,7 +300,7 @@ export class EngineValidator {
     requirements?: readonly Requirement[],
   ): Promise<RunModel> {
     const key = JSON.stringify([constants, requirements?.map(({ name }) => name)]);
-    return getOrInsert(this.#runModels, key, () => {
+    return this.#runModels.getOrInsertComputed(key, () => {
       const limits = { ...this.#options.limits, ...this.#limits, timeoutMs: this.#totalMs };
       return RunModel.load(this.#options.plan, trace.constants, limits, requirements);
     });

@@ -2,7 +2,6 @@
 // states that the spec can be in now (the candidates), so its memory does not grow with the length
 // of the run.
 
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { isSame, LimitReached, withinLazyBudget } from '../../tla/engine/entry/values.ts';
 import type { Limits } from '../../tla/engine/entry/programs.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
@@ -83,7 +82,7 @@ const candidateKey = (each: Candidate): State => [...each.state, ...unrecordedCo
 /** Groups the candidates that are interchangeable once they reach the same state. */
 function groupByUnrecorded(candidates: readonly Candidate[]): (readonly Candidate[])[] {
   if (candidates.length === 1) return [candidates];
-  return [...groupBy(candidates, (candidate) => unrecordedColumns(candidate).join()).values()];
+  return [...Map.groupBy(candidates, (candidate) => unrecordedColumns(candidate).join()).values()];
 }
 
 /** What the reader of a log knows about the run. */

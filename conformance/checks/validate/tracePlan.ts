@@ -7,7 +7,6 @@
  * - Every name in a recording is checked against the spec before it is written into a module.
  * - A trace of a different spec is rejected, with the first line that uses each unknown name.
  */
-import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import { noteRetained } from '../../base/limits/heapLimit.ts';
 import type { MergedTrace } from '../../project/recording/mergeRecordings.ts';
 import {
@@ -147,7 +146,7 @@ class NumberingTable<T> {
    * indexes.
    */
   intern(key: string, value: T): number {
-    return getOrInsert(this.#numbers, key, () => this.all.push(value));
+    return this.#numbers.getOrInsertComputed(key, () => this.all.push(value));
   }
 }
 

@@ -17,7 +17,6 @@
  *   are possible.
  * - Sorting the events by clock satisfies all causes.
  */
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { partitionPoint } from '../../base/collections/partitionPoint.ts';
 import type { RecordedEvent } from './recording.ts';
 import { endsBefore } from './times.ts';
@@ -104,7 +103,7 @@ function endedBefore(
 
 function groupByProcess({ events }: RecordedProcess): EventsByProcess {
   const counted = events.map(({ process, clock }, index) => ({ process, clock, count: index + 1 }));
-  return groupBy(counted, ({ process }) => process);
+  return Map.groupBy(counted, ({ process }) => process);
 }
 
 /**

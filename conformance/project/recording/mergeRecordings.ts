@@ -8,7 +8,6 @@
  *   event whose message its process had received.
  * - The order does not depend on the order of the files.
  */
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import type { TlaValue } from '../../tla/value/value.ts';
 import { ValueTable } from '../../tla/value/table.ts';
@@ -39,7 +38,7 @@ export interface MergedTrace extends Remarks {
 
 /** The files of each run. One without a run name is a run of its own, unless `merge` joins all. */
 export function groupRuns(recordings: readonly Recording[], merge: boolean): Recording[][] {
-  return [...groupBy(recordings, (each) => (merge ? 'all' : (each.run ?? each))).values()];
+  return [...Map.groupBy(recordings, (each) => (merge ? 'all' : (each.run ?? each))).values()];
 }
 
 /** Merges the files of each run into one trace. */

@@ -3,7 +3,6 @@
  * were one line. The mapping does not say which record an event came from, so the reader looks for
  * the record with the same times.
  */
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
 import type { MappingModule } from './logMapping.ts';
@@ -31,7 +30,7 @@ export class OtlpTextReader extends OtlpReader {
   }
 
   protected override mapBatch({ text, line, records }: OtlpBatch): void {
-    this.#recordsByTimes = groupBy(records, ({ record }) => timesKey(record.begin, record.end));
+    this.#recordsByTimes = Map.groupBy(records, ({ record }) => timesKey(record.begin, record.end));
     this.#batchEventCount = 0;
     this.part = undefined;
     // An event whose record is not found probably has the clock of another in its batch.

@@ -2,13 +2,12 @@
  * Tells whether two files record the same process. A header may name only a role, such as "worker",
  * and an event only a thread, such as "main". So a process is the same only if both names are.
  */
-import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import type { Recording } from './recording.ts';
 
 const processesByRecording = new WeakMap<Recording, ReadonlySet<string>>();
 
 function processesOf(recording: Recording): ReadonlySet<string> {
-  return getOrInsert(processesByRecording, recording, () => {
+  return processesByRecording.getOrInsertComputed(recording, () => {
     const named = recording.events.length === 0 ? [recording] : recording.events;
     return new Set(named.map(({ process }) => process));
   });

@@ -7,7 +7,6 @@
  * each really took. Unless the user says which, equal durations are taken as a margin. That
  * is only a guess, so it never rejects a run (see checks/validate/secondAttempts.ts).
  */
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { canonicalText } from '../../tla/value/table.ts';
 import { citation, type RecordedEvent } from './recording.ts';
@@ -39,7 +38,7 @@ export function assignLanes(
   const assumed = new Set<keyof typeof assumptions>();
   let laneCount = 0;
   let ordersWithinTick = false;
-  for (const indexes of groupBy(events.keys(), (i) => events[i]!.process).values()) {
+  for (const indexes of Map.groupBy(events.keys(), (i) => events[i]!.process).values()) {
     const written = indexes.map((i) => events[i]!);
     const own = written.map((event) => ({
       ...event,
@@ -78,7 +77,7 @@ export function assignLanes(
 
 /** Keeps the order of the lines in each process that may be sequential. */
 export function asSequential(events: readonly RecordedEvent[]): RecordedEvent[] {
-  const processes = groupBy(events, ({ file, process }) => `${file}\n${process}`);
+  const processes = Map.groupBy(events, ({ file, process }) => `${file}\n${process}`);
   const lines = [...processes.values()].flatMap((own) => {
     if (!own[0]!.mayBeSequential) return own;
     const sorted = own.toSorted((a, b) => a.clock - b.clock);

@@ -134,7 +134,8 @@ export class WorkerPool<Job, Result, Message = never> {
   };
 
   async #dispatch(request: JobRequest<Job>, stop: AbortSignal | undefined): Promise<Reply<Result>> {
-    const transferList = [request.port];
+    // Piscina's type takes the browser's form of this list, but Node gets it.
+    const transferList = [request.port] as never;
     try {
       const options = { transferList, ...(stop !== undefined && { signal: stop }) };
       return (await this.#piscina.run(request, options)) as Reply<Result>;

@@ -7,7 +7,6 @@ import type { Ending } from '../outcomes/outcome.ts';
 import { actionRemark, guidedLines } from '../text/guidedText.ts';
 import { scheduleCoverageLine } from '../text/scheduleText.ts';
 import { warningText } from '../text/tlcOutputText.ts';
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { sum } from '../../base/collections/sum.ts';
 import { phaseNoun } from './phaseNoun.ts';
 import { groupByCause } from '../../results/replay/causes.ts';
@@ -188,7 +187,7 @@ function pathsText(report: ReplayReport): string {
   // The number of schedules must agree with the line that describes their search.
   const countOf = ({ name, paths }: { name: string; paths: number }): number =>
     name === 'overlap' && schedules ? schedules.systematic + schedules.sampled : paths;
-  const phasesByNoun = groupBy(
+  const phasesByNoun = Map.groupBy(
     phases.filter((phase) => countOf(phase) > 0),
     ({ name }) => phaseNoun(name),
   );

@@ -1,5 +1,4 @@
 /** Words what `verify` found about its baseline, for every reporter. */
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { verifyCommand, type TierSelection } from '../../base/limits/tiers.ts';
 import { counted } from '../../base/text/quantities.ts';
 import { gapCountOf, type BaselineEntry } from '../../base/verdict/baseline.ts';
@@ -37,7 +36,7 @@ function kindText(kind: string, group: readonly BaselineEntry[]): string {
 }
 
 function knownLines({ file, carried, known }: BaselineReport): string[] {
-  const groups = [...groupBy(known ?? [], kindOf)].sort(([a], [b]) => (a < b ? -1 : 1));
+  const groups = [...Map.groupBy(known ?? [], kindOf)].sort(([a], [b]) => (a < b ? -1 : 1));
   const parts = groups.map(([kind, group]) => kindText(kind, group));
   // A saved report may have only their number.
   if (known === undefined && carried > 0) parts.push(counted(carried, 'gap'));
@@ -63,7 +62,7 @@ function updateLines({ file, update, stale }: BaselineReport): string[] {
 
 /** The entries whose code has changed are left to their gap. */
 function staleLines({ baseline, tier }: BaselineRun, staleMax: number): string[] {
-  const byCause = groupBy(baseline?.stale ?? [], ({ cause }) => cause);
+  const byCause = Map.groupBy(baseline?.stale ?? [], ({ cause }) => cause);
   const section = (stale: readonly BaselineEntry[], one: string, many: string): string[] => {
     if (stale.length === 0) return [];
     const advice = `Run ${verifyCommand(tier)} --prune-baseline to remove ${gapCountOf(stale) === 1 ? 'it' : 'them'}:`;

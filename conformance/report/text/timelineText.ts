@@ -6,7 +6,6 @@
  *
  * Invariant: two bars overlap exactly if their operations do.
  */
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { printable } from '../../base/text/printable.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { Operation } from '../../project/binding/operation.ts';
@@ -22,7 +21,7 @@ export function timelineLines(operations: readonly Operation[]): string[] {
   const columnByTime = columnsOf(operations);
   const lastColumn = Math.max(...columnByTime.values());
   const rows = Array.from(
-    groupBy(operations, ({ process }) => process),
+    Map.groupBy(operations, ({ process }) => process),
     ([process, own]) => {
       // A client may call again after an unknown outcome, whose bar has no end.
       const unended = own.filter((each) => each.return === null);

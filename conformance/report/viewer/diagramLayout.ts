@@ -2,7 +2,6 @@
  * The layout of a space-time diagram: time runs downwards with a row per event, each process or call
  * has a lane (a vertical line), and each message an arrow. Pages and the terminal draw it.
  */
-import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { StepView } from '../views/reportPage.ts';
 
@@ -111,7 +110,7 @@ const keyCache = new WeakMap<TraceStep, MessageKeys>();
  * because a spec that never removes messages from the network passes them as arguments.
  */
 function messageKeys(step: TraceStep): MessageKeys {
-  return getOrInsert(keyCache, step, () => {
+  return keyCache.getOrInsertComputed(step, () => {
     const { args, received = [], sent = [] } = step;
     const candidates = [...received, ...args.map(({ value }) => value)];
     return {

@@ -3,7 +3,6 @@
  * `missing` step (only the model can take it) and as a `forbidden` step (only the code can). Each
  * failure belongs to exactly one group.
  */
-import { groupBy } from '../../base/collections/groupBy.ts';
 import type { ReplayFailure } from './failure.ts';
 
 interface GroupableFailure {
@@ -37,7 +36,7 @@ export function groupByCause<F extends GroupableFailure>(failures: readonly F[])
   // A nondeterministic action also takes wrong steps, which are only symptoms.
   const unstable = failures.filter(({ kind }) => kind === 'unstable');
   const isUnstable = ({ action }: F): boolean => unstable.some((each) => each.action === action);
-  const causes = groupBy(failures, (each) => (isUnstable(each) ? 'unstable' : causeOf(each)));
+  const causes = Map.groupBy(failures, (each) => (isUnstable(each) ? 'unstable' : causeOf(each)));
   return [...causes.values()].map((members) => ({
     first: (members.some(isUnstable) ? unstable : members).reduce(shorter),
     failures: members,

@@ -5,7 +5,6 @@
  */
 import { dirname, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { moduleMapOf } from '../../tla/modules/moduleMap.ts';
 import { fingerprintOf, withoutLayout } from '../../base/text/fingerprint.ts';
@@ -179,7 +178,7 @@ export function mutantsOf(
 function withSites(mutants: readonly Mutant[], root: string): Mutant[] {
   const contentOf = ({ operator, file, inside, syntax }: Mutant): string =>
     [operator, portablePath(root, file), inside, syntax?.ofChange].join('\n');
-  const byContent = groupBy(mutants, contentOf);
+  const byContent = Map.groupBy(mutants, contentOf);
   return mutants.map((mutant) => {
     if (mutant.syntax === undefined) return mutant;
     const content = contentOf(mutant);

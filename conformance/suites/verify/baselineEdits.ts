@@ -11,7 +11,6 @@ import { resolve } from 'node:path';
 import { branchItems } from '../../base/codeCoverage/branchItems.ts';
 import { functionFinder, type CodeBlock } from '../../base/codeCoverage/codeCoverage.ts';
 import { cached } from '../../base/collections/cached.ts';
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { listOf } from '../../base/text/quantities.ts';
 import { compareEntries, entriesOfGap, type BaselineEntry } from '../../base/verdict/baseline.ts';
 import { gap, type CodeSite, type Gap } from '../../base/verdict/findings.ts';
@@ -119,7 +118,7 @@ function mutantPlaces(file: string, run: Measured, root: string): Place[] {
 
 /** One for each file. */
 export function changedCodeGaps(changed: readonly BaselineEntry[], next: string): Gap[] {
-  return [...groupBy(changed, (entry) => fileOf(entry)!)].map(([name, entries]) => {
+  return [...Map.groupBy(changed, (entry) => fileOf(entry)!)].map(([name, entries]) => {
     const functions = entries.flatMap((entry) => functionNameOf(entry) || []);
     const place = functions.length === 0 ? name : `${name}, in ${listOf(functions, namesMax)}`;
     const lines = entries.map((entry) => {

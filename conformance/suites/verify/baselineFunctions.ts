@@ -12,7 +12,6 @@ import {
   type CodeBlock,
   type CodeCoverage,
 } from '../../base/codeCoverage/codeCoverage.ts';
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { counted } from '../../base/text/quantities.ts';
 import type { BaselineFunctions } from '../../base/verdict/baseline.ts';
 import { gap, type Gap } from '../../base/verdict/findings.ts';
@@ -22,7 +21,7 @@ import { currentBlocks, type MeasuredProject } from './currentSource.ts';
 function functionsByName(blocks: readonly CodeBlock[]): Map<string, CodeBlock[]> {
   const functions = blocks.filter(({ parent }) => parent === undefined);
   const named = functions.filter(({ text }) => text !== '(anonymous)');
-  return groupBy(functions, (block) => {
+  return Map.groupBy(functions, (block) => {
     if (named.includes(block)) return block.text;
     const outer = named.findLast((each) => blockContains(each, block.line, block.column ?? 1));
     return outer === undefined ? block.text : `${outer.text} > ${block.text}`;
@@ -36,7 +35,7 @@ export function recordFunctions(
 ): BaselineFunctions | undefined {
   const called: Record<string, string[]> = {};
   const uncalled: Record<string, string[]> = {};
-  const blocksByFile = groupBy(code?.blocks ?? [], ({ file }) => file);
+  const blocksByFile = Map.groupBy(code?.blocks ?? [], ({ file }) => file);
   for (const file of [...blocksByFile.keys()].sort()) {
     const byName = functionsByName(blocksByFile.get(file)!);
     for (const name of [...byName.keys()].sort()) {
@@ -74,7 +73,7 @@ export function isMeasurable(file: string, code: CodeCoverage | undefined): bool
 /** One for each file. It leaves out a function with an ignore comment, or inside another of these. */
 export function uncalledGaps(functions: readonly CodeBlock[], root: string, next: string): Gap[] {
   const required = functions.filter(({ excuse }) => excuse === undefined);
-  return [...groupBy(required, ({ file }) => file)].map(([name, all]) => {
+  return [...Map.groupBy(required, ({ file }) => file)].map(([name, all]) => {
     const distinct = [...new Map(all.map((block) => [block.id, block])).values()];
     const isInner = (block: CodeBlock): boolean =>
       distinct.some((each) => each !== block && blockContains(each, block.line, block.column ?? 1));

@@ -8,7 +8,6 @@
  * counts as surviving, which claims less than a kill would.
  */
 import { relative } from 'node:path';
-import { groupBy } from '../../base/collections/groupBy.ts';
 import type { Baseline, BaselineSample } from '../../base/verdict/baseline.ts';
 import type { RunContext } from '../../project/tasks/runContext.ts';
 import type { MutantRow } from '../../results/schemas/mutateReport.ts';
@@ -75,7 +74,7 @@ export function* drawMutants(
   rows: readonly unknown[],
 ): Generator<DrawnMutant> {
   const undrawn = new Set(rules.undrawn);
-  const groups = groupBy(candidates, (mutant) => {
+  const groups = Map.groupBy(candidates, (mutant) => {
     if (undrawn.has(mutant.fingerprint) || undrawn.has(syntaxHashOf(mutant))) return 'undrawn';
     const isListed = [mutant.key, mutant.site!.syntax].some((key) => rules.listed.includes(key));
     return isListed ? 'listed' : 'other';
@@ -106,7 +105,7 @@ export function recordSample(
   rows: readonly MutantRow[],
 ): BaselineSample {
   const verdicts = new Map(rows.map(({ key, verdict }) => [key, verdict]));
-  const byFile = groupBy(
+  const byFile = Map.groupBy(
     mutants.filter(({ key }) => !verdicts.has(key)),
     ({ file }) => pathIn(root, file),
   );

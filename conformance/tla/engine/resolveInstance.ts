@@ -7,7 +7,6 @@
 //
 // Invariant: only closed expressions are substituted, so no name can be captured.
 
-import { getOrInsert } from '../../base/collections/getOrInsert.ts';
 import { isStandard } from './compile/standard.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
 import type { InstanceResolver, Operator, Term } from './term.ts';
@@ -193,7 +192,7 @@ export function instanceResolver(syntax: SpecSyntax): InstanceResolver {
   const substituters = new Map<string, Substituter>();
   const substituterFor = (instance: Instance): Substituter => {
     const key = statementKey(instance);
-    return getOrInsert(substituters, key, () => {
+    return substituters.getOrInsertComputed(key, () => {
       const targets = [...instance.substitutions]
         .filter(([id]) => syntax.definition(id)?.kind === 'variable')
         .map(([, term]) => (term.kind === 'variable' ? term.id : undefined));

@@ -94,7 +94,7 @@ export async function runJvm(options: JvmOptions): Promise<JvmRun> {
   const unwatch = watch(child.pid, options.folder);
   // execa kills only the group's leader, which may be a script that has started the JVM. It then waits
   // for the output to close.
-  child.once('exit', () => killGroup(child.pid));
+  child.nodeChildProcess.once('exit', () => killGroup(child.pid));
   let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => {
     stderr = (stderr + chunk.toString()).slice(-stderrCharsMax);
@@ -122,7 +122,7 @@ export async function runJvm(options: JvmOptions): Promise<JvmRun> {
     return {
       end,
       exitCode: wasKilledWhenDone ? 0 : result.exitCode,
-      signal: child.signalCode,
+      signal: child.nodeChildProcess.signalCode,
       seconds: (performance.now() - startedMs) / 1000,
       stderr,
     };

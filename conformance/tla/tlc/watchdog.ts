@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 
 /**
- * The script is inline, because Node 20 cannot run a toolkit file if the toolkit was loaded from
+ * The script is inline, because Node cannot run a toolkit file if the toolkit was loaded from
  * TypeScript sources.
  */
 const script = `// bisim-watchdog

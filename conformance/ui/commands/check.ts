@@ -27,7 +27,6 @@ import {
   modelFlags,
   withDetails,
 } from './options.ts';
-import { tuneForSearch } from './v8Tuning.ts';
 
 const flags = {
   config: repeatable(specConfig),
@@ -156,7 +155,6 @@ export const checkCommand = defineCommand({
   flags,
   load: async () => {
     const { runCheck } = await import('./check/runCheck.ts');
-    tuneForSearch();
     return async (flagValues, context, spec) => {
       // Nobody waits in front of a CI job, or of a program that reads the report.
       const isWhole =

@@ -16,7 +16,6 @@ import {
   type FlagsOf,
   modelFlags,
 } from './options.ts';
-import { delayOptimization } from './v8Tuning.ts';
 
 const flags = {
   config: bindingConfig,
@@ -54,7 +53,6 @@ export const coverageCommand = defineCommand({
   flags,
   load: async () => {
     const { runCoverage } = await import('./runCoverage.ts');
-    delayOptimization();
     return (flagValues, context, ...paths) => runCoverage(paths, flagValues, context);
   },
 });

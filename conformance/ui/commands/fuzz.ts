@@ -14,7 +14,6 @@ import {
   type FlagsOf,
   modelFlags,
 } from './options.ts';
-import { tuneForSearch } from './v8Tuning.ts';
 
 const flags = {
   exec: text('COMMAND', 'Command that starts an adapter in any language, run without a shell'),
@@ -73,7 +72,6 @@ export const fuzzCommand = defineCommand({
   flags,
   load: async () => {
     const { runFuzz } = await import('./runFuzz.ts');
-    tuneForSearch();
     return (flagValues, context, file) => runFuzz(file, flagValues, context);
   },
 });

@@ -19,7 +19,6 @@ import {
   modelFlags,
   withDetails,
 } from './options.ts';
-import { delayOptimization } from './v8Tuning.ts';
 
 const flags = {
   config: withDetails(bindingConfig, 'Smaller models run faster'),
@@ -68,7 +67,6 @@ export const mutateCommand = defineCommand({
   flags,
   load: async () => {
     const { runMutate } = await import('./mutate/runMutate.ts');
-    delayOptimization();
     return (flagValues, context, path) => runMutate(path, flagValues, context);
   },
 });

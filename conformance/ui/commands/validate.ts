@@ -17,7 +17,6 @@ import {
   type FlagsOf,
   modelFlags,
 } from './options.ts';
-import { delayOptimization } from './v8Tuning.ts';
 
 const nanosecondsByUnit: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 };
 
@@ -112,7 +111,6 @@ export const validateCommand = defineCommand({
   flags,
   load: async () => {
     const { runValidate } = await import('./runValidate.ts');
-    delayOptimization();
     return (flagValues, context, target, ...traces) =>
       runValidate(target, traces, flagValues, context);
   },

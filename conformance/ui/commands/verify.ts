@@ -15,7 +15,6 @@ import {
   type FlagsOf,
   withDetails,
 } from './options.ts';
-import { delayOptimization, tuneForWorkers } from './v8Tuning.ts';
 
 const flags = {
   cache,
@@ -75,8 +74,6 @@ export const verifyCommand = defineCommand({
   flags,
   load: async () => {
     const { runVerify } = await import('./verify/runVerify.ts');
-    delayOptimization();
-    tuneForWorkers();
     return async ({ watch, ...flagValues }, context) =>
       watch
         ? (await import('./watch/watchVerify.ts')).watchVerify(flagValues, context)

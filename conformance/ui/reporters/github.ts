@@ -6,7 +6,6 @@
  * another, or break out of its place in the summary.
  */
 import { isAbsolute, relative, resolve, sep } from 'node:path';
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { findGitRoot } from '../../base/io/findUpwards.ts';
 import {
   establishedOf,
@@ -50,7 +49,7 @@ const bulletLengthMax = 1_000;
 const namesInSummaryMax = 20;
 
 function withinLimit(annotations: readonly Annotation[]): Annotation[] {
-  return [...groupBy(annotations, (each) => each.severity)].flatMap(([severity, alike]) => {
+  return [...Map.groupBy(annotations, (each) => each.severity)].flatMap(([severity, alike]) => {
     if (alike.length <= annotationsMax) return alike;
     const shown = alike.slice(0, annotationsMax - 1);
     const summary = `${alike.length - shown.length} more ${severity}s`;
@@ -94,7 +93,7 @@ export function githubSummary(outcome: Outcome): string {
   const { title, facts, overview } = pageOf(outcome);
   const cases = shownCases(outcome);
   const failed = cases.filter(isFailure);
-  const groups = groupBy(cases, (it) =>
+  const groups = Map.groupBy(cases, (it) =>
     it.verdict === 'passed' ? 'ok' : plainVerdict(it.verdict),
   );
   const counts = [...groups].map(([word, { length }]) => `${length} ${word}`).join(', ');

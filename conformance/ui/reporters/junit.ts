@@ -4,7 +4,6 @@
  * `failure` and `error` to be distinct, a reason for each skipped case, and no character that XML
  * forbids, whatever a spec or a history contains.
  */
-import { groupBy } from '../../base/collections/groupBy.ts';
 import { preventsPass } from '../../base/verdict/conclude.ts';
 import {
   establishedOf,
@@ -26,7 +25,7 @@ interface JunitCase extends ReportCase {
 
 export function formatJunit(outcome: Outcome): string {
   const cases = [...listedCases(outcome), ...conclusionCases(outcome.report)];
-  const groups = groupBy(cases, ({ group }) => group);
+  const groups = Map.groupBy(cases, ({ group }) => group);
   const suites = [...groups].flatMap(([group, list]) => [
     `  <testsuite${formatAttributes({ name: group, ...totals(list) })}>`,
     ...list.flatMap(caseLines),

@@ -76,19 +76,6 @@ export function entryWritesFor(
   return [...valueByEntryKey].map(([key, value]) => ({ key, value }));
 }
 
-function groupBy<K, T>(
-  elements: readonly T[],
-  keyOf: (element: T) => K,
-): ReadonlyMap<K, readonly T[]> {
-  const groups = new Map<K, T[]>();
-  for (const element of elements) {
-    const group = groups.get(keyOf(element));
-    if (group === undefined) groups.set(keyOf(element), [element]);
-    else group.push(element);
-  }
-  return groups;
-}
-
 function splitIntoBatches(writes: readonly Write[]): readonly (readonly Write[])[] {
   const batches: Write[][] = [];
   let length = Infinity;
@@ -275,7 +262,7 @@ export class IndexFeed {
   /** Backfills index entries from synthetic marks, for items that no write has marked. */
   async backfill(marks: readonly Mark[]): Promise<void> {
     const items = this.#items;
-    const sources = groupBy(marks, ({ key }) => items.rootOf(items.groupOf(key)));
+    const sources = Map.groupBy(marks, ({ key }) => items.rootOf(items.groupOf(key)));
     for (const [source, sourceMarks] of sources)
       while (!(await this.#enqueueWrite(source, sourceMarks)));
   }
@@ -304,11 +291,11 @@ export class IndexFeed {
     const versions = await Promise.all(
       groups.map((group) => this.#read(this.#bookkeepingKey(group, `from ${source}`))),
     );
-    const byItem = groupBy(marks, ({ key }) => key);
+    const byItem = Map.groupBy(marks, ({ key }) => key);
     const writes = await Promise.all(
       [...byItem].map(async ([key, itemMarks]) => entryWritesFor(itemMarks, await this.#read(key))),
     );
-    const byGroup = groupBy(writes.flat(), ({ key }) => items.groupOf(key));
+    const byGroup = Map.groupBy(writes.flat(), ({ key }) => items.groupOf(key));
     // An index group has split meanwhile, and the new group's version was not read before the
     // items.
     if ([...byGroup.keys()].some((group) => !groups.includes(group))) return false;

@@ -2,7 +2,7 @@
  * Reads the records of an input file. Memory is bounded however large the decompressed file is, and
  * the same file always yields the same records, so a job can resume by counting them.
  *
- * `ION` and `ZSTD` are rejected because input must stream in bounded memory and Node 20 lacks zstd.
+ * `ION` and `ZSTD` are not supported.
  */
 import { ApiError } from '../errors.ts';
 import { parseBody } from '../input/body.ts';

@@ -107,7 +107,7 @@ class Grammar extends EmbeddedActionsParser {
   });
 
   readonly operand = this.RULE('operand', (): RawOperand => {
-    return this.OR<RawOperand>([
+    return this.OR([
       { ALT: () => this.SUBRULE(this.call) },
       { ALT: () => this.SUBRULE(this.path) },
       { ALT: () => this.SUBRULE(this.value) },
@@ -165,7 +165,7 @@ class Grammar extends EmbeddedActionsParser {
       this.CONSUME(t.Not);
       isNegated = !isNegated;
     });
-    const operand = this.OR<RawCondition>([
+    const operand = this.OR([
       {
         GATE: () => !this.#isFollowedBy(t.comparisonTokens),
         ALT: () => {
@@ -189,7 +189,7 @@ class Grammar extends EmbeddedActionsParser {
   });
 
   readonly test = this.RULE('test', (): RawCondition => {
-    const first = this.OR<RawOperand>([
+    const first = this.OR([
       { ALT: () => this.SUBRULE(this.path) },
       { ALT: () => this.SUBRULE(this.value) },
       { ALT: () => this.SUBRULE(this.parenthesized) },
@@ -278,7 +278,7 @@ class Grammar extends EmbeddedActionsParser {
 
   /** The right side of a SET clause. A sum may be parenthesized, but sums cannot be nested. */
   readonly assignedValue = this.RULE('assignedValue', (): RawSum => {
-    return this.OR<RawSum>([
+    return this.OR([
       {
         IGNORE_AMBIGUITIES: true,
         GATE: () => !this.#isFollowedBy([t.Plus, t.Minus]),

@@ -4,6 +4,7 @@
  * a comparison of `first` with the operands in `compared`, or a call of a Boolean function in
  * `first`.
  */
+import type { IOrAlt } from 'chevrotain';
 import type { RawComparison, RawCondition, RawOperand, RawPath } from '../expressions/grammar.ts';
 import { LiteralGrammar, unquoteString } from './literals.ts';
 import * as t from './tokens.ts';
@@ -59,7 +60,7 @@ export class ConditionGrammar extends LiteralGrammar {
       this.CONSUME(t.Not);
       isNegated = !isNegated;
     });
-    const operand = this.OR<RawCondition>([
+    const operand = this.OR([
       {
         ALT: () => {
           this.CONSUME(t.Open);
@@ -69,7 +70,7 @@ export class ConditionGrammar extends LiteralGrammar {
         },
       },
       {
-        ALT: () => {
+        ALT: (): RawCondition => {
           const first = this.SUBRULE(this.call);
           return (
             this.OPTION(() => this.SUBRULE(this.test, { ARGS: [first] })) ?? { kind: 'test', first }
@@ -78,7 +79,7 @@ export class ConditionGrammar extends LiteralGrammar {
       },
       {
         ALT: () => {
-          const first = this.OR1<RawOperand>([
+          const first = this.OR1([
             { ALT: () => this.SUBRULE(this.path) },
             { ALT: () => this.addValue(this.SUBRULE(this.value)) },
           ]);
@@ -90,7 +91,7 @@ export class ConditionGrammar extends LiteralGrammar {
   });
 
   readonly test = this.RULE('test', (first: RawOperand): RawCondition => {
-    return this.OR<RawCondition>([
+    return this.OR<IOrAlt<RawCondition>[]>([
       {
         ALT: () => {
           this.CONSUME(t.Is);
@@ -179,7 +180,7 @@ export class ConditionGrammar extends LiteralGrammar {
   });
 
   readonly operand = this.RULE('operand', (): RawOperand => {
-    return this.OR<RawOperand>([
+    return this.OR([
       { ALT: () => this.SUBRULE(this.call) },
       { ALT: () => this.SUBRULE(this.path) },
       { ALT: () => this.addValue(this.SUBRULE(this.value)) },
@@ -209,7 +210,7 @@ export class ConditionGrammar extends LiteralGrammar {
           ALT: () => {
             this.CONSUME(t.OpenList);
             parts.push(
-              this.OR1<string | number>([
+              this.OR1([
                 { ALT: () => Number(this.CONSUME(t.WholeNumber).image) },
                 { ALT: () => this.addName(unquoteString(this.CONSUME(t.StringLiteral))) },
               ]),

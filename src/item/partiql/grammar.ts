@@ -52,7 +52,7 @@ class Grammar extends ConditionGrammar {
   }
 
   readonly statement = this.RULE('statement', (): RawStatement => {
-    return this.OR<RawStatement>([
+    return this.OR([
       { ALT: () => this.SUBRULE(this.select) },
       { ALT: () => this.SUBRULE(this.insert) },
       { ALT: () => this.SUBRULE(this.update) },
@@ -64,7 +64,7 @@ class Grammar extends ConditionGrammar {
   readonly select = this.RULE('select', (): RawStatement => {
     const paths: RawPath[] = [];
     this.CONSUME(t.Select);
-    this.OR<unknown>([
+    this.OR([
       { ALT: () => this.CONSUME(t.Star) },
       {
         ALT: () =>
@@ -161,7 +161,7 @@ class Grammar extends ConditionGrammar {
   });
 
   readonly assignedValue = this.RULE('assignedValue', (): RawSum => {
-    return this.OR<RawSum>([
+    return this.OR([
       {
         ALT: () => {
           this.CONSUME(t.Open);

@@ -2,7 +2,7 @@
  * The part of the PartiQL grammar that parses names and literal values, written for the Chevrotain
  * parser library.
  */
-import { EmbeddedActionsParser } from 'chevrotain';
+import { EmbeddedActionsParser, type IOrAlt } from 'chevrotain';
 import type { IToken } from 'chevrotain';
 import type { RawOperand } from '../expressions/grammar.ts';
 import * as t from './tokens.ts';
@@ -63,7 +63,7 @@ export class LiteralGrammar extends EmbeddedActionsParser {
       kind: 'json',
       json: { [type]: value },
     });
-    return this.OR<Literal>([
+    return this.OR<IOrAlt<Literal>[]>([
       { ALT: () => scalar('S', unquoteString(this.CONSUME(t.StringLiteral))) },
       { ALT: () => scalar('N', this.CONSUME(t.NumberLiteral).image) },
       {

@@ -15,9 +15,6 @@ const withOptionForFlag = (gap) => ({
 });
 
 export function registerTests(test) {
-  test('runs on the expected Node', () =>
-    assert.equal(process.versions.node.split('.')[0], process.env.EXPECTED_NODE));
-
   for (const { command, file, options, verdict, expected } of cases) {
     const sources = { path: () => `test/${file}.mjs`, value: () => load(file) };
     for (const [form, source] of Object.entries(sources)) {

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts';
@@ -237,10 +237,10 @@ describe.skipIf(executablePath === undefined)(
         '</style></title></iframe><iframe src="javascript:alert(1)">',
         '<!--',
         '&lt;img src=x onerror=alert(1)&gt;',
-        ...fc.sample(fc.string({ unit: 'binary', maxLength: 30 }), {
+        ...(await fc.sample(fc.string({ unit: 'binary', maxLength: 30 }), {
           numRuns: isLong ? 4 : 1,
           seed: 4,
-        }),
+        })),
       ];
       for (const payload of payloads) {
         const page = await openReport(fullOutcome(payload));

@@ -3,7 +3,7 @@
  * the report is limited.
  */
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toGraphView } from '../../../conformance/results/graphView.ts';
 import { graphDrawing } from '../../../conformance/ui/reporters/html/graphSection.ts';
@@ -108,7 +108,7 @@ describe('the report', () => {
     { tags: 'full', timeout: 600_000 },
     async () => {
       await fc.assert(
-        fc.asyncProperty(hostileText, async (payload) => {
+        fc.property(hostileText, async (payload) => {
           for (const outcome of [fullOutcome(payload), largeOutcome(2, payload)])
             expect(stripAllowedTags(await htmlReport(outcome))).not.toMatch(/[<"]/);
         }),
@@ -156,8 +156,8 @@ describe('the report', () => {
 });
 
 describe('the drawing of a state graph', () => {
-  it('has every state and edge, and consistent totals', () => {
-    fc.assert(
+  it('has every state and edge, and consistent totals', async () => {
+    await fc.assert(
       fc.property(anyGraph, (graph) => {
         const graphView = toGraphView('any', graph);
         expect(graphView.nodes).toHaveLength(graph.nodeCount);

@@ -5,7 +5,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { gap } from '../../../conformance/base/verdict/findings.ts';
 import { githubAnnotations, githubSummary } from '../../../conformance/ui/reporters/github.ts';
@@ -49,7 +49,7 @@ describe('JUnit', () => {
   it(
     'is well-formed XML with only JUnit elements, for any user-supplied text',
     { tags: 'slow' },
-    () => {
+    async () => {
       const junitElements = new Set([
         'testsuites',
         'testsuite',
@@ -58,7 +58,7 @@ describe('JUnit', () => {
         'error',
         'skipped',
       ]);
-      fc.assert(
+      await fc.assert(
         fc.property(hostileText, (payload) => {
           const openElements: string[] = [];
           const text = formatJunit(fullOutcome(payload)).replace(/^<\?xml[^?]*\?>/, '');
@@ -114,9 +114,9 @@ describe('GitHub annotations', () => {
     expect(lines.at(-1)).toContain(last);
   });
 
-  it('have one workflow command per line, for any user-supplied text', () => {
+  it('have one workflow command per line, for any user-supplied text', async () => {
     const expected = githubAnnotations(fullOutcome()).split('\n').length;
-    fc.assert(
+    await fc.assert(
       fc.property(hostileText, (payload) => {
         const lines = githubAnnotations(fullOutcome(payload)).split(/\r\n|\r|\n/);
         expect(lines).toHaveLength(expected);
@@ -126,8 +126,8 @@ describe('GitHub annotations', () => {
     );
   });
 
-  it('put all user-supplied text of the summary in a code fence or escape it', () => {
-    fc.assert(
+  it('put all user-supplied text of the summary in a code fence or escape it', async () => {
+    await fc.assert(
       fc.property(hostileText, (payload) => {
         const text = githubSummary(fullOutcome(payload));
         const unfencedText = text.replace(/^(`{3,})\n[^]*?\n\1$/gm, '');

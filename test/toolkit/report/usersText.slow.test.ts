@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ExplainReport } from '../../../conformance/results/schemas/explainReport.ts';
 import { isLong } from '../../tier.ts';
@@ -148,7 +148,7 @@ describe.skipIf(!hasJava)("a user's text changes no advice, command or place", (
     const [first] = harmless.json.problemDetails!;
     expect(first!.text).toContain('opening');
     expect(first!.places[0]!.line).toBeDefined();
-    const property = fc.asyncProperty(lines, async (middle) => {
+    const property = fc.property(lines, async (middle) => {
       expect(guidanceOf(await printedFor(command, middle))).toBe(guidanceOf(harmless));
     });
     await fc.assert(property, {

@@ -1,6 +1,6 @@
 // Tests how the viewer highlights the difference between two TLA+ values, which are given as text.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { h } from 'preact';
 import { renderToString } from 'preact-render-to-string';
 import { describe, expect, it } from 'vitest';
@@ -53,7 +53,7 @@ describe('the difference of two values', () => {
     );
   });
 
-  it('contains enough to reconstruct both values', () => {
+  it('contains enough to reconstruct both values', async () => {
     const small = { maxLength: 3 };
     const { value } = fc.letrec<{ value: TlaValue }>((tie) => ({
       value: fc.oneof(
@@ -68,7 +68,7 @@ describe('the difference of two values', () => {
     }));
     const table = new ValueTable();
     const text = value.map((each) => table.format(table.intern(each)));
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (before, after) => {
         const diff = valueDiff(before, after);
         expect(sideOf(diff, 'after')).toBe(after);
@@ -78,9 +78,9 @@ describe('the difference of two values', () => {
     );
   });
 
-  it('accepts malformed and deeply nested text', () => {
+  it('accepts malformed and deeply nested text', async () => {
     const text = fc.string({ unit: fc.constantFrom(...'{}[](),"\\1', '<<', '>>', '|->', '@@') });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (a, b) => (valueDiff(a, b).kind === 'same') === (a === b)),
       { seed: 1 },
     );

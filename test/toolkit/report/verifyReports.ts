@@ -85,7 +85,7 @@ export function proof(changes: Partial<ProofCheck> = {}): ProofCheck {
     ...{ invariants: ['Safe'], properties: [], lemmas: [], constants: [], obligations: [] },
     ...{ satisfiability: [], problems: [], unused: [], notes: [], cached: false, seconds: 1 },
     failures: [],
-    solver: { name: 'z3', version: '5.2.0', build: 'wasm', rlimit: 1 },
+    solver: { name: 'z3', version: '5.5.0', build: 'wasm', rlimit: 1 },
     ...changes,
   };
 }

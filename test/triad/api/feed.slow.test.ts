@@ -3,7 +3,7 @@
  * workers that copy a table's changes to its indexes, may crash, groups may fail to respond, and a
  * write may arrive long after its feeder has stopped.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { IndexFeed } from '../../../src/api/indexes/feed.ts';
 import { entryKey, indexingOf } from '../../../src/api/indexes/indexing.ts';

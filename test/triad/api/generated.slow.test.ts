@@ -5,7 +5,7 @@
  *
  * The long tier (BISIM_LONG=1) sends 10,000 requests per operation (15 CPU minutes).
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Client } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { inputs } from '../../../src/api/input/inputs.ts';
@@ -232,7 +232,7 @@ describe('an endpoint', () => {
         arbitraryStructure(input, false),
         arbitraryStructure(input, true),
       );
-      const requests = fc.asyncProperty(anyRequest, async (request) => {
+      const requests = fc.property(anyRequest, async (request) => {
         const response = await send(operation, request);
         expect(response.join(' ')).toMatch(/^(200 |400 .*#[A-Z][A-Za-z]+Exception)$/);
         if (operation === 'DeleteTable' && response[1].endsWith('#ResourceNotFoundException'))

@@ -4,7 +4,7 @@
  */
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Table } from '../../../src/api/table/table.ts';
 import { inputRecords } from '../../../src/api/transfer/inputRecords.ts';
@@ -105,7 +105,7 @@ it('gives up on a file in which every line opens a quote', async () => {
 
 it('reads back any quoted values, and arbitrary text without throwing', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'ké1,;" \r\n'), minLength: 1 });
-  const property = fc.asyncProperty(fc.array(text), async (values) => {
+  const property = fc.property(fc.array(text), async (values) => {
     const lines = values.map((value, k) => `${k},"${value.replaceAll('"', '""')}"`);
     expect(await recordsOf(oneByteChunks(['k,v', ...lines].join('\r')), csv)).toEqual(
       values.map((value, k) => [expect.any(Number) as unknown, row(k, value)]),

@@ -4,7 +4,7 @@
  */
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { matchesWildcard } from '../../../src/api/policy/wildcards.ts';
 import { arnOf } from '../../../src/api/table/tableArn.ts';
@@ -263,10 +263,10 @@ it(
   },
 );
 
-it('matches a pattern exactly when the equivalent regular expression does', () => {
+it('matches a pattern exactly when the equivalent regular expression does', async () => {
   const textOf = (...letters: string[]) =>
     fc.string({ unit: fc.constantFrom(...letters), maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(textOf('a', 'b', '*'), textOf('a', 'b', '*', '?'), (text, pattern) => {
       const expression = new RegExp(`^${pattern.replaceAll('?', '.').replaceAll('*', '.*')}$`);
       return matchesWildcard(text, pattern) === expression.test(text);

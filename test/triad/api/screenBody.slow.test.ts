@@ -2,7 +2,7 @@
  * Tests `screenBody`, a cheap scan that rejects an oversized request body before it is parsed. It
  * must reject only bodies that the full validation would also reject.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { apiErrorOf } from '../../../src/api/apiErrorOf.ts';
 import { parseBody } from '../../../src/api/input/body.ts';
@@ -111,16 +111,16 @@ describe('on generated items', () => {
   const bodyOf = (Item: object, isEscaped: boolean): string =>
     (isEscaped ? escapeNonAscii : String)(JSON.stringify({ TableName: 'abc', Item }, null, 1));
 
-  it('accepts every item of exactly the maximum size', { tags: 'full' }, () => {
+  it('accepts every item of exactly the maximum size', { tags: 'full' }, async () => {
     const property = fc.property(value, fc.boolean(), (v, isEscaped) => {
       const padding = itemBytesMax - attributesBytes(parseAttributeMap({ v, p: { S: '' } }));
       const body = bodyOf({ v, p: { S: 'x'.repeat(padding) } }, isEscaped);
       expect(screen('PutItem', body)).toBe('ok');
     });
-    fc.assert(property, { seed: 1, numRuns: numRuns / 3 });
+    await fc.assert(property, { seed: 1, numRuns: numRuns / 3 });
   });
 
-  it('rejects a corrupted body only if the full checks do, and all malformed JSON', () => {
+  it('rejects a corrupted body only if the full checks do, and all malformed JSON', async () => {
     const insertion = fc.constantFrom('', ...'{}[]",:\\0-e \n\0', 'null', 'true', '\\u', '"L"');
     const edit = fc.tuple(fc.nat(), fc.nat(2), insertion);
     const property = fc.property(
@@ -140,7 +140,7 @@ describe('on generated items', () => {
         if (verdict(() => parseBody(body)) !== 'ok') expect(passesScreening).toBe(false);
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 5 * numRuns });
+    await fc.assert(property, { seed: 1, numRuns: 5 * numRuns });
   });
 });
 

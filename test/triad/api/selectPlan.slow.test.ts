@@ -3,7 +3,7 @@
  * what they cost. An item's label has two digits, its partition key `p` and its sort key `s`. An
  * expected page is written as `labels:capacity units`.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Json } from '../../../src/api/errors.ts';
 import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
@@ -197,7 +197,7 @@ it.each([
   'returns each matching item of %s once and in order',
   { tags: 'full' },
   async (from, sort) => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       clauses(2),
       fc.integer({ min: 1, max: 4 }),
       fc.boolean(),

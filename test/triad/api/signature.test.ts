@@ -1,5 +1,5 @@
 /** Tests that caching between requests never changes the result of a signature check. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SignatureVerifier } from '../../../src/api/http/signature.ts';
 import type { SignedRequest } from '../../../src/api/http/signature.ts';
@@ -65,7 +65,7 @@ it('gives each request the same verdict as a verifier with an empty cache', asyn
       verdicts.add(verdict);
     }
   });
-  fc.assert(property, { seed });
+  await fc.assert(property, { seed });
   expect(verdicts).toContain('signed by app');
   expect(verdicts.size).toBeGreaterThan(4);
 });

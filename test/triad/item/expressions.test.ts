@@ -1,5 +1,5 @@
 /** Checks condition and update expressions against a simple reference model. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeChange, prepareChange, evaluateChange } from '../../../src/item/change.ts';
 import { evaluateCondition } from '../../../src/item/expressions/evaluate.ts';

@@ -1,11 +1,11 @@
 import Big from 'big.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { normalizeNumber, decomposeNumber } from '../../../src/item/number.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 
-it(`formats and decomposes numbers as big.js does (seed ${seed})`, () => {
+it(`formats and decomposes numbers as big.js does (seed ${seed})`, async () => {
   const mantissa = fc.stringMatching(/^-?[1-9]\.\d{1,37}$/, { size: 'max' });
   const matchesBigJs = fc.property(
     mantissa,
@@ -20,5 +20,5 @@ it(`formats and decomposes numbers as big.js does (seed ${seed})`, () => {
       });
     },
   );
-  fc.assert(matchesBigJs, { seed, numRuns: 3_000 });
+  await fc.assert(matchesBigJs, { seed, numRuns: 3_000 });
 });

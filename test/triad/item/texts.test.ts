@@ -1,6 +1,6 @@
 /** Tests the text encoding of items and keys: values round-trip, and keys keep their order. */
 import { Buffer } from 'node:buffer';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fromBase64, toBase64 } from '../../../src/item/base64.ts';
 import { attributesToJson, parseAttributeMap } from '../../../src/item/json.ts';

@@ -1,5 +1,5 @@
 /** Generators of attribute values for property tests. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { composeNumber, normalizeNumber } from '../../../src/item/number.ts';
 import type { KeyValue } from '../../../src/item/keyText.ts';
 import type { Attributes, Value } from '../../../src/item/value.ts';

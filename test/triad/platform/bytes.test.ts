@@ -2,7 +2,7 @@
  * Tests that strings of any length and alphabet round-trip when several writers are used at the
  * same time.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { ByteReader, ByteWriter } from '../../../src/platform/bytes.ts';
 import { forAll } from '../../forAll.ts';

@@ -1,7 +1,7 @@
 /**
  * Tests that frames are decoded intact and in order, however the byte stream is split into chunks.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Malformed } from '../../../src/platform/bytes.ts';
 import { frame, frameBytesMax, FrameReader } from '../../../src/platform/frames.ts';

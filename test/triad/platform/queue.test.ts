@@ -1,5 +1,5 @@
 /** Tests the queue against an array with `push` and `shift` as the reference model. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect } from 'vitest';
 import { Queue } from '../../../src/platform/queue.ts';
 import { forAll } from '../../forAll.ts';

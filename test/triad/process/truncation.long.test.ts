@@ -36,12 +36,10 @@ afterAll(() => region.close());
 
 function logBytesOf(node: string): number {
   const folder = join(region.folder, node);
-  return (
-    readdirSync(folder)
-      .filter((name) => name.endsWith('.wal'))
-      // A segment may be deleted between the listing and the stat.
-      .reduce((sum, name) => sum + (statSync(join(folder, name), statOptions)?.size ?? 0), 0)
-  );
+  return readdirSync(folder)
+    .filter((name) => name.endsWith('.wal'))
+    // A segment may be deleted between the listing and the stat.
+    .reduce((sum, name) => sum + (statSync(join(folder, name), statOptions)?.size ?? 0), 0);
 }
 
 async function fetchReplicas(): Promise<GroupStatus[]> {

@@ -8,7 +8,7 @@
  * peers that answered that they do not hear the leader. A leader's `due` is the time until its next
  * heartbeat.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   advance,
@@ -172,10 +172,10 @@ describe('schedules beyond the bounds of the models', () => {
   it(
     'never starts an election while the leader is up and two of four followers hear it',
     { tags: 'slow' },
-    () => {
+    async () => {
       let askingCount = 0;
       const schedules = fc.array(step, { minLength: 150, maxLength: 300 });
-      fc.assert(
+      await fc.assert(
         fc.property(schedules, (schedule) => {
           let world = failureDetector.init(constants) as World;
           for (const scheduledStep of schedule) {

@@ -6,7 +6,7 @@
  * them on requests. In a router's state, `life` is the time until its tokens expire, and `asked`
  * the time until its latest request for tokens expires.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   advance,
@@ -347,10 +347,10 @@ class Table {
 }
 
 describe('Random schedules beyond the models', () => {
-  it('respect the bound on outstanding tokens with 12 routers and duplicated requests and grants', () => {
+  it('respect the bound on outstanding tokens with 12 routers and duplicated requests and grants', async () => {
     let total = 0;
     const move = fc.tuple(fc.nat(19), fc.nat(11), fc.integer({ min: 1, max: 2 }), fc.nat(1000));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(move, { minLength: 20, maxLength: 150, size: 'max' }), (schedule) => {
         const table = new Table(12);
         for (const [actionRoll, routerIndex, cost, randomNumber] of schedule) {

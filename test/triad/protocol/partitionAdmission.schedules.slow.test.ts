@@ -6,7 +6,7 @@
  * hard limit). A leader sends its followers the running total of its writes (a charge), and they
  * report the tokens left on their nodes. `led` lists the partitions that a node leads.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   admitAllocated,
@@ -202,9 +202,9 @@ function applyMove(cluster: Cluster, [actionRoll, anyPartition, cost, randomNumb
 }
 
 describe('Random schedules beyond the models', () => {
-  it('preserve every invariant with 12 partitions on 5 nodes, and lost, repeated and reordered messages', () => {
+  it('preserve every invariant with 12 partitions on 5 nodes, and lost, repeated and reordered messages', async () => {
     let admittedCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(moves, (schedule) => {
         const cluster = new Cluster(5, 12);
         for (const move of schedule) {
@@ -218,8 +218,8 @@ describe('Random schedules beyond the models', () => {
     expect(admittedCount).toBeGreaterThan(10_000);
   });
 
-  it('charge a follower exactly the highest total that it received, despite loss and duplication', () => {
-    fc.assert(
+  it('charge a follower exactly the highest total that it received, despite loss and duplication', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 30, size: 'max' }), (picks) => {
         const totals = [3, 5, 9, 14, 20, 21, 30, 33, 40, 41];
         const start = init({ ...setup, self: 'n2', led: {} });

@@ -7,7 +7,7 @@
  * `whole` if the file does not end inside it. The log's `known` is the position of its last record,
  * and `manifest` the last position that the archive's manifest lists.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   acknowledge,
@@ -229,9 +229,9 @@ describe('schedules beyond the bounds of the models', () => {
     expect(world.log.known).toBe(lastPosition(world));
   }
 
-  it('preserve acknowledged records through crashes and damage', { tags: 'full' }, () => {
+  it('preserve acknowledged records through crashes and damage', { tags: 'full' }, async () => {
     const modeCounts = { up: 0, quarantined: 0, down: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (schedule) => {
         let world = wal.init(constants) as World;
         for (const scheduledStep of schedule) {

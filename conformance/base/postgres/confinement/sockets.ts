@@ -3,7 +3,6 @@
  * these methods, and gets its bytes before they are encrypted.
  */
 import { Socket } from 'node:net';
-import { getOrInsert } from '../../collections/getOrInsert.ts';
 import { captureSite, type CallSite } from '../../runtime/callSites.ts';
 import { addressOf, transportOf } from '../../runtime/socketAddress.ts';
 import { wrapMethod } from '../../runtime/wrapMethod.ts';
@@ -125,8 +124,7 @@ export function interceptSockets(intercept: Interceptor): void {
   const watches = new WeakMap<Socket, WatchedSocket>();
 
   function watchOf(socket: Socket): WatchedSocket {
-    return getOrInsert(
-      watches,
+    return watches.getOrInsertComputed(
       socket,
       () => new WatchedSocket(socket, openings.get(transportOf(socket)), intercept),
     );

@@ -3,7 +3,7 @@
  * globally or within one process. Transitively implied edges are omitted by tracking a frontier of
  * the latest completed transactions, which yields a few edges per transaction instead of all pairs.
  */
-import { groupBy, pushTo } from '../../../base/collections/groupBy.ts';
+import { pushTo } from '../../../base/collections/groupBy.ts';
 import type { Operation, ProcessName } from '../../../project/binding/operation.ts';
 import type { IsolationLevel } from '../consistency.ts';
 import { Interner } from '../interner.ts';
@@ -57,7 +57,7 @@ function sessionEdges(transactions: readonly Operation[]): Edge[] {
 
 /** Groups the indexes of transactions by process, in call order. */
 export function sessionsOf(transactions: readonly Operation[]): number[][] {
-  const sessions = groupBy(transactions.keys(), (index) => transactions[index]!.process);
+  const sessions = Map.groupBy(transactions.keys(), (index) => transactions[index]!.process);
   const byCall = (a: number, b: number): number =>
     transactions[a]!.invoke - transactions[b]!.invoke;
   return [...sessions.values()].map((session) => session.sort(byCall));

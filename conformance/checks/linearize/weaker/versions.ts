@@ -6,7 +6,6 @@
  * Invariant: a read is assigned a source (the write that it read from) only if exactly one write
  * can have produced its value.
  */
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { partitionPoint } from '../../../base/collections/partitionPoint.ts';
 import { operationsOf, toColumns } from '../columns.ts';
 import type { Accounting } from '../evidence.ts';
@@ -247,7 +246,7 @@ function valueReadBy({ op, status, value, result }: Operation): { value: unknown
 }
 
 export function sessionsOf(operations: readonly Operation[]): number[][] {
-  return [...groupBy(operations.keys(), (index) => operations[index]!.process).values()];
+  return [...Map.groupBy(operations.keys(), (index) => operations[index]!.process).values()];
 }
 
 /**

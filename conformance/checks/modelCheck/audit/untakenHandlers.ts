@@ -6,7 +6,6 @@
  * The engine counts steps by operator. Its count thus says nothing about a single part if a handler
  * is called twice, or if a dispatcher has several branches of its own.
  */
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import type { ModelSource } from '../../../tla/engine/entry/programs.ts';
 import type { ActionCounts, StoredSearch } from '../../../tla/engine/entry/searches.ts';
 import { resolveOverride } from '../../../tla/spec/behaviourSpec.ts';
@@ -45,7 +44,7 @@ function doubtfulAmong(
   const groups = new Set(parts.map(({ group }) => group));
   const isMerged = ({ action, owner, group }: NextPart): boolean =>
     group !== undefined || (action === undefined && groups.has(owner));
-  const partsByName = groupBy(parts, ({ action, owner }) => nameOf(action ?? owner));
+  const partsByName = Map.groupBy(parts, ({ action, owner }) => nameOf(action ?? owner));
   return [...partsByName].flatMap(([name, namesakes]) => {
     const rows = actions.filter((row) => row.name.split('!').at(-1) === name);
     const takenCount = rows.filter(({ generated }) => generated > 0).length;

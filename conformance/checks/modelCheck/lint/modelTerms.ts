@@ -1,5 +1,4 @@
 /** The expressions and the source text of a model, as the lints read and evaluate them. */
-import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import {
   isStandard,
   operandsOf,
@@ -140,7 +139,7 @@ export class SpecTerms {
   }
 
   #calleesIn(body: Term): readonly Operator[] {
-    return getOrInsert(this.#callees, body, () =>
+    return this.#callees.getOrInsertComputed(body, () =>
       descendants(body).flatMap((term) => this.callee(term) ?? []),
     );
   }
@@ -219,7 +218,7 @@ export class SpecTerms {
 
   /** A module's lines with blanks for comments. A standard module has none. */
   lines(module: string): readonly string[] {
-    return getOrInsert(this.#lines, module, () => {
+    return this.#lines.getOrInsertComputed(module, () => {
       const text = this.#textOf(module);
       const expanded = (text ?? '').split(/\r\n|\r|\n/).map(expandTabs);
       return text === undefined ? [] : blankComments(expanded.join('\n')).split('\n');

@@ -1,5 +1,4 @@
 /** Finds the parts of an accepted log that could have had other values. */
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { entryLocation } from '../../../results/model/logText.ts';
 import {
@@ -102,7 +101,7 @@ export function uncomparedField(stepper: LogStepper, matches: readonly Match[]):
     });
     const matters = ({ match, part }: (typeof uses)[0]): boolean =>
       isCompared(stepper, match, [part]);
-    for (const group of groupBy(uses, ({ part }) => fieldOf(part)).values()) {
+    for (const group of Map.groupBy(uses, ({ part }) => fieldOf(part)).values()) {
       const agreeing = group.filter(({ agrees }) => agrees);
       const differing = group.filter(({ agrees }) => !agrees);
       // A single agreement may be a coincidence.

@@ -8,7 +8,7 @@ import { resolveWorkerPath } from '../../../project/tasks/workerPool.ts';
 import { EnvironmentError } from '../../../base/errors/environmentError.ts';
 
 /** Pinned, because resource limits give reproducible results only within one solver version. */
-export const pinnedZ3Version = '5.2.0';
+export const pinnedZ3Version = '5.5.0';
 const installZ3Command = `npm install --save-dev --save-exact z3-solver@${pinnedZ3Version}`;
 
 export interface SolverProgram {

@@ -2,7 +2,6 @@
 // reachable states, and with random states near them. A "sort" is a small constant set that lemmas
 // may quantify over, and a "shape" is the structure of a variable's type.
 
-import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { Analysis, type Term } from '../../../tla/engine/entry/terms.ts';
 import {
   budgetOf,
@@ -93,7 +92,7 @@ export class Instance {
   }
 
   #compile(term: Term, params: Atom['params'] = []): ReturnType<Evaluator['compile']> {
-    return getOrInsert(this.#compiled, term, () =>
+    return this.#compiled.getOrInsertComputed(term, () =>
       this.evaluator.compile(
         this.#own(term),
         params.map(({ id }) => id),

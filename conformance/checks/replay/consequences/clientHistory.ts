@@ -1,6 +1,5 @@
 /** The history that clients have seen on a path of the code. Equal histories are one object, and are judged once. */
 import { inspect } from 'node:util';
-import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { historyOf, type HistoryEvent } from '../../../project/binding/operation.ts';
 import { checkRunHistory } from '../../linearize/historyView.ts';
 
@@ -29,7 +28,7 @@ export class ClientHistory {
     if (added.length === 0) return this;
     const unabridged = { depth: null, maxArrayLength: null, maxStringLength: null };
     const key = inspect(added, { ...unabridged, sorted: true });
-    return getOrInsert(this.#extensions, key, () => {
+    return this.#extensions.getOrInsertComputed(key, () => {
       const events = [...this.events, ...added];
       const operations = historyOf(events);
       // A call that has not returned may have no effect, so it changes no verdict.

@@ -1,5 +1,4 @@
 /** Adds to the policy what a run shows about the code: traits, restarts and variables in memory. */
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import type { ScheduledCall } from './callControl.ts';
 import { requestsIn, type CallRunner } from './callRunner.ts';
 import type { SchedulePolicy } from './policy.ts';
@@ -49,7 +48,7 @@ export function watchReplacements<S>(policy: SchedulePolicy<S>, runner: CallRunn
 }
 
 export function noteStoreCalls<S>(policy: SchedulePolicy<S>, { events }: CallRunner<S>): void {
-  for (const [{ label }, own] of groupBy(events, ({ call }) => call)) {
+  for (const [{ label }, own] of Map.groupBy(events, ({ call }) => call)) {
     const sites = requestsIn(own).map(({ site }) => site);
     if (sites.length > 0) policy.replacements.noteStoreCalls(policy.actionOf(label), sites);
   }

@@ -4,7 +4,6 @@
  * only suggest such a meaning (`fieldHistory.ts`), so each finding is a doubt.
  */
 import { cached } from '../../../base/collections/cached.ts';
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { highestOf, type FieldHistory } from './fieldHistory.ts';
 import { placeName, type Likeness, type Pair } from './likeness.ts';
 import { occurrencesIn, type Occurrence } from './occurrences.ts';
@@ -74,7 +73,7 @@ function numbersIn(history: FieldHistory, pairs: readonly Pair[], side: 1 | 2): 
   const numbers = pairs
     .flatMap((pair) => occurrencesIn(pair[0], pair[side].data))
     .filter(({ value }) => /^\d{1,9}$/.test(String(value)));
-  return groupBy(numbers, ({ place }) => history.fieldOf(placeName(place)));
+  return Map.groupBy(numbers, ({ place }) => history.fieldOf(placeName(place)));
 }
 
 /** Tells the row of a number from others, by the data in and around it that no run generates. */

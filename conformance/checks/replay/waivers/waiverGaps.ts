@@ -1,5 +1,4 @@
 /** Names a replay's known bugs, and says what they kept from being checked. */
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { sum } from '../../../base/collections/sum.ts';
 import { gap, type Gap } from '../../../base/verdict/findings.ts';
 import { anotherOrderGap } from '../savedOrder.ts';
@@ -16,7 +15,7 @@ export const appliedWaivers = ({
 
 /** Adds up the uses of several shards. */
 export function mergeUses(uses: readonly WaiverUse[]): WaiverUse[] {
-  return Array.from(groupBy(uses, ({ file }) => file).values(), (parts) => ({
+  return Array.from(Map.groupBy(uses, ({ file }) => file).values(), (parts) => ({
     ...parts[0]!,
     count: sum(parts, ({ count }) => count),
     isRepeated: parts.some(({ isRepeated }) => isRepeated),

@@ -5,7 +5,6 @@
 //
 // Invariant: every result is conservative, so that the compiler never evaluates a term too early.
 
-import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import type { Operator, Term } from '../term.ts';
 import { volatileBit } from '../variableBit.ts';
 import type { ScopeEntry, Scope } from './scope.ts';
@@ -283,7 +282,7 @@ export class Analysis {
     if (param === undefined || param.arity > 0) return false;
     if (arithmeticModules.has(operator.module)) return true;
     const key = `${operator.id} ${index}`;
-    return getOrInsert(this.#strictCache, key, () => {
+    return this.#strictCache.getOrInsertComputed(key, () => {
       this.#strictCache.set(key, false);
       return this.alwaysEvaluates(operator.body, param.id);
     });
@@ -296,7 +295,10 @@ export class Analysis {
 
   /** Returns the ids of the operators that a term refers to, directly or indirectly. */
   reachableOperators(term: Term): ReadonlySet<string> {
-    return getOrInsert(this.#reachableCache, term, () => this.#reachable(term, false).operators);
+    return this.#reachableCache.getOrInsertComputed(
+      term,
+      () => this.#reachable(term, false).operators,
+    );
   }
 
   /** Returns the ids of the constants and variables that a term refers to, also through the definitions of constants. */
@@ -335,7 +337,7 @@ export class Analysis {
     if (term.kind !== 'call') return false;
     const { id, name, module } = term.operator;
     if (isStandard(name, module)) return false;
-    return getOrInsert(this.#iteratesCache, id, () => {
+    return this.#iteratesCache.getOrInsertComputed(id, () => {
       this.#iteratesCache.set(id, false);
       return this.iterates(term.operator.body);
     });
@@ -353,7 +355,7 @@ export class Analysis {
     if (isStandard(term.operator.name, term.operator.module)) return isComparison(term.operator);
     if (isJavaOnly(term.operator)) return false;
     const { id } = term.operator;
-    return getOrInsert(this.#booleanCache, id, () => {
+    return this.#booleanCache.getOrInsertComputed(id, () => {
       this.#booleanCache.set(id, false);
       return this.isBoolean(term.operator.body);
     });

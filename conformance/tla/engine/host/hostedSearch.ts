@@ -4,7 +4,6 @@
 // single-worker TLC. It also generates the engine's random behaviours. With a `SearchGuide`, it is
 // depth-first in a log, and breadth-first only among the states at one entry.
 
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { Random } from '../../../base/runtime/random.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { SimulateMode } from '../../tlc/flags.ts';
@@ -82,7 +81,7 @@ export interface SimulatedStep {
 const stepsPerYield = 8;
 
 function groupByAction(steps: readonly SimulatedStep[]): SimulatedStep[][] {
-  return [...groupBy(steps, ({ action }) => action).values()];
+  return [...Map.groupBy(steps, ({ action }) => action).values()];
 }
 
 /** A behaviour. Its earlier states are read on demand, because it may be as long as a log. */

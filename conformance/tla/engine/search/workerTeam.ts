@@ -51,7 +51,7 @@ class WorkerHandle {
       transferList: [port],
       execArgv: [],
     });
-    this.#worker.on('error', (error) => this.stop(`failed (${error.message})`));
+    this.#worker.on('error', (error: Error) => this.stop(`failed (${error.message})`));
     this.#worker.on('exit', () => this.stop('ended'));
     this.#worker.unref();
   }

@@ -16,7 +16,6 @@
  *   also holds for lists that the user has misaligned, and for text with syntax errors.
  * - Every token keeps its line. Strings keep their value, and comments their words.
  */
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { expandTabs } from '../../../base/errors/diagnostic.ts';
 import { expressionTokens, fileTokens, type CodeToken } from './codeTokens.ts';
 import { asciiBySymbol, symbolPattern } from './symbols.ts';
@@ -113,7 +112,7 @@ function readRows(
 /** Moves all anchors of a column equally far, and at least as far as those to their left. */
 function align(block: readonly Anchor[]): void {
   const sorted = block.toSorted((a, b) => a.column - b.column);
-  const byColumn = groupBy(sorted, ({ column }) => column);
+  const byColumn = Map.groupBy(sorted, ({ column }) => column);
   let shift = 0;
   for (const [column, anchors] of byColumn) {
     for (const { row, growth } of anchors) shift = Math.max(shift, growth + row.padding);

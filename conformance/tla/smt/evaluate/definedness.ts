@@ -1,7 +1,6 @@
 // Collects the conditions under which an expression has a value, such as `b > 0` for `a \div b`. As
 // in TLC, an operand needs a value only if the operands to its left do not decide the result.
 
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import type { Span } from '../../spec/syntax.ts';
 import { allOf, implies } from '../logic/operators.ts';
 import { TRUE, type Expr } from '../logic/expr.ts';
@@ -28,7 +27,7 @@ export interface Context {
 /** Merges the conditions that have the same source location and reason. */
 function combine(conditions: readonly Condition[]): readonly Condition[] {
   if (conditions.length < 2) return conditions;
-  const groups = groupBy(conditions, ({ span, reason }) => {
+  const groups = Map.groupBy(conditions, ({ span, reason }) => {
     const { module, line, column, endColumn } = span;
     return `${module} ${line} ${column} ${endColumn} ${reason}`;
   });

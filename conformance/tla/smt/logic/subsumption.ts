@@ -7,7 +7,6 @@
 // of the specific query. Soundness depends only on the last step, which prints the selection and
 // compares it with the general script.
 
-import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { TRUE, type Expr, type SmtSymbol } from './expr.ts';
 import { allOf, conjunctsOf } from './operators.ts';
 import { subexpressions } from './rewrite.ts';
@@ -26,7 +25,7 @@ interface Shape {
 const shapes = new WeakMap<Expr, Shape>();
 
 function shapeOf(formula: Expr): Shape {
-  return getOrInsert(shapes, formula, () => {
+  return shapes.getOrInsertComputed(formula, () => {
     const nodes = [...subexpressions([formula])];
     const symbols = [...new Set(nodes.flatMap(({ symbol }) => symbol ?? []))];
     const numbers = new Map([...nodes, ...symbols].map((each, i) => [each, i]));

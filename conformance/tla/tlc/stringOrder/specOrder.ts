@@ -4,7 +4,6 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isModule } from '../jarContents.ts';
-import { getOrInsert } from '../../../base/collections/getOrInsert.ts';
 import { readModuleIfPresent } from '../../modules/readModule.ts';
 import { zipEntries } from '../../../base/io/zipEntries.ts';
 import type { Jar } from '../jar.ts';
@@ -22,7 +21,7 @@ export type ModuleTexts = (name: string) => string | undefined;
 const bundledModulesCache = new Map<string, ReadonlyMap<string, string>>();
 
 function loadBundledModules({ path, sha256 }: Jar): ReadonlyMap<string, string> {
-  return getOrInsert(bundledModulesCache, sha256, () => {
+  return bundledModulesCache.getOrInsertComputed(sha256, () => {
     const entries = zipEntries(readFileSync(path), isModule);
     return new Map([...entries].map(([name, text]) => [basename(name, '.tla'), text.toString()]));
   });

@@ -123,11 +123,9 @@ function toReportCase({ name, state, found, next }: Finding): ReportCase {
   return { ...base, verdict: 'failed', problems: [problem] };
 }
 
-const minimumNodeVersion = [20, 19] as const;
-
 /** The machine needs Node, Java, TLC's jar and writable directories. */
 async function machineFindings(options: DoctorOptions): Promise<Finding[]> {
-  const node = await runProbe('Node', 'missing', () => nodeVersion(process.versions.node));
+  const node = await runProbe('Node', 'missing', () => process.versions.node);
   const java = await runProbe('Java', 'missing', async () => {
     const { version, path } = await (options.offline ? findJava(options) : getJava(options));
     return `${version} at ${path}`;
@@ -148,14 +146,6 @@ async function z3Version(cwd: string): Promise<string> {
   const { version } = await findSolver({ folders: [cwd] });
   const caveat = version === pinnedZ3Version ? '' : `; Bisim is tested with ${pinnedZ3Version}`;
   return `z3-solver ${version}${caveat}`;
-}
-
-export function nodeVersion(version: string): string {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const [majorMin, minorMin] = minimumNodeVersion;
-  if (major > majorMin || (major === majorMin && minor >= minorMin)) return version;
-  const next = `Install Node ${majorMin}.${minorMin} or newer.`;
-  throw new UsageError('old-node', `Node ${version} is too old`, next);
 }
 
 async function jarFindings(options: DoctorOptions, hasJava: boolean): Promise<Finding[]> {

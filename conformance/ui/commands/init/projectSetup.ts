@@ -56,6 +56,8 @@ export function setupCommands(
   const typescriptRange = manifestTemplate().devDependencies.typescript;
   const wanted = {
     ...(runner === undefined && { vitest: 'vitest', typescript: `typescript@${typescriptRange}` }),
+    // Yarn alone does not install this peer of Vitest.
+    ...(runner === undefined && manager.name === 'yarn' && { vite: 'vite' }),
     ...Object.fromEntries(Object.keys(examplePackages).map((name) => [name, name])),
   };
   const missingPackages = Object.entries(wanted)

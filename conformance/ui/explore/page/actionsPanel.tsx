@@ -4,7 +4,6 @@
  */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { argumentText } from '../../../report/viewer/traceList.tsx';
 import { Change } from '../../../report/viewer/value.tsx';
 import type { ActionStatus, FalseGuard, Successor } from '../api.ts';
@@ -125,7 +124,7 @@ function falseGuardList({
   onInspect,
   action: { name, falseGuards, error },
 }: ActionProps): VNode {
-  const bySpan = groupBy(falseGuards, ({ span }) => spanKey(span));
+  const bySpan = Map.groupBy(falseGuards, ({ span }) => spanKey(span));
   const renderGuard = (guards: readonly FalseGuard[]): VNode => {
     const { span } = guards[0]!;
     const inspect = (): void => onInspect({ name, guard: span });

@@ -1,5 +1,4 @@
 /** The sections of the HTML report that list the errors and the warnings of a run. */
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { listedProblems } from '../../../report/outcomes/listedProblems.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { adviceLines, problemParts, problemText } from '../../../report/text/problemText.ts';
@@ -28,7 +27,7 @@ export function errorSections(outcome: Outcome, followsDrawing: boolean): Sectio
 /** A warning may mean that the wrong thing was checked. One that checks share is listed once. */
 export function warningSections(outcome: Outcome): Section[] {
   const warnings = listedProblems(outcome).filter(({ problem }) => problem.severity === 'warning');
-  const items = [...groupBy(warnings, ({ problem }) => problemText(problem)).values()].map(
+  const items = [...Map.groupBy(warnings, ({ problem }) => problemText(problem)).values()].map(
     (alike) => {
       const { problem } = alike[0]!;
       const names = new Set(alike.map(({ reportCase }) => reportCase.name));

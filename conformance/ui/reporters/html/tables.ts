@@ -2,7 +2,6 @@
  * The sections of the HTML report that are tables or lists: models, coverage, mutants, individual
  * checks, problems and warnings.
  */
-import { groupBy } from '../../../base/collections/groupBy.ts';
 import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
 import { plainVerdict } from '../../../results/verify/protocolChecks.ts';
 import type { CoverageRow, Fact, ModelRow, MutantView } from '../../../report/views/reportPage.ts';
@@ -80,7 +79,7 @@ export function bar(part: number, total: number): Markup {
 }
 
 export function coverageSection(rows: readonly CoverageRow[]): Section {
-  const byGroup = groupBy(rows, ({ group }) => group);
+  const byGroup = Map.groupBy(rows, ({ group }) => group);
   const pieces = [...byGroup].map(([group, list]) => {
     const reached = list.filter((row) => row.reached > 0).length;
     const lines = list.map(coverageRow);
@@ -168,7 +167,7 @@ const mergedCasesMin = 4;
  */
 function mergeSkippedCases(cases: readonly ShownCase[]): ShownCase[] {
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
-  const byReason = groupBy(skipped, ({ message }) => message);
+  const byReason = Map.groupBy(skipped, ({ message }) => message);
   const rows = [...byReason].flatMap(([message, list]): ShownCase[] => {
     if (list.length < mergedCasesMin) return list;
     const details = list.map(({ name }) => name).join('\n');

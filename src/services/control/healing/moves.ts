@@ -97,28 +97,25 @@ export function planMoves(
         const remainingNodes = memberNodes.filter((id) => id !== from.id);
         const isOverloaded =
           writeLoads.get(from.id)! > writesMax && writes >= writesFractionMin * writesMax;
-        return (
-          storageNodes
-            .filter((to) => to.leaving !== true && !memberNodes.includes(to.id))
-            .map((to): CandidateMove => {
-              const zoneCount = countZones([...remainingNodes, to.id]);
-              const gainsZone =
-                zoneCount > countZones(memberNodes) && replicaCounts.get(to.id)! < replicasMax;
-              const isNeeded = from.leaving === true || isOverloaded || gainsZone;
-              const imbalance = replicaCounts.get(from.id)! - replicaCounts.get(to.id)!;
-              return { from: from.id, to, zones: zoneCount, gain: isNeeded ? Infinity : imbalance };
-            })
-            // With a difference of one replica, a move would only reverse the imbalance.
-            .filter(({ to, gain }) => gain >= 2 && canHost(to, remainingNodes, number))
-            .filter(({ to }) => keepsSpread(memberNodes, [...remainingNodes, to.id], zoneOf))
-            .filter(
-              ({ zones: zoneCount }) =>
-                from.leaving === true || zoneCount >= countZones(memberNodes),
-            )
-            .filter(
-              ({ to }) => from.leaving === true || writeLoads.get(to.id)! + writes <= writesMax,
-            )
-        );
+        return storageNodes
+          .filter((to) => to.leaving !== true && !memberNodes.includes(to.id))
+          .map((to): CandidateMove => {
+            const zoneCount = countZones([...remainingNodes, to.id]);
+            const gainsZone =
+              zoneCount > countZones(memberNodes) && replicaCounts.get(to.id)! < replicasMax;
+            const isNeeded = from.leaving === true || isOverloaded || gainsZone;
+            const imbalance = replicaCounts.get(from.id)! - replicaCounts.get(to.id)!;
+            return { from: from.id, to, zones: zoneCount, gain: isNeeded ? Infinity : imbalance };
+          })
+          // With a difference of one replica, a move would only reverse the imbalance.
+          .filter(({ to, gain }) => gain >= 2 && canHost(to, remainingNodes, number))
+          .filter(({ to }) => keepsSpread(memberNodes, [...remainingNodes, to.id], zoneOf))
+          .filter(
+            ({ zones: zoneCount }) => from.leaving === true || zoneCount >= countZones(memberNodes),
+          )
+          .filter(
+            ({ to }) => from.leaving === true || writeLoads.get(to.id)! + writes <= writesMax,
+          );
       });
   const planned = new Map<number, Move>();
   for (const group of movableGroups(groups)) {

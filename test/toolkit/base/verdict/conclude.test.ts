@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { configSchema } from '../../../../conformance/config.ts';
 import { conclude, unusedAcceptances } from '../../../../conformance/base/verdict/conclude.ts';
@@ -60,7 +60,7 @@ describe('conclude', () => {
     expect(conclude(findings, { accept: { unfinished: 'why' } }).verdict).toBe('unknown');
   });
 
-  it('never passes a claim that has neither evidence nor a gap', () => {
+  it('never passes a claim that has neither evidence nor a gap', async () => {
     const name = fc.constantFrom('A', 'B');
     const claims = fc.array(
       fc.record({
@@ -87,7 +87,7 @@ describe('conclude', () => {
       for (const { name, subject } of findings.claims.filter(({ evidence }) => evidence === 0))
         expect(conclusion.gaps).toContainEqual(expect.objectContaining({ name, subject }));
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
+    await fc.assert(property, { seed: 1, numRuns: 500 });
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { copyView } from '../../../../conformance/checks/fuzz/copyView.ts';
 
@@ -9,13 +9,13 @@ const value = fc.anything({
   maxKeys: 2,
 });
 
-it('equals a round trip through JSON, whatever the previous copy was', () => {
+it('equals a round trip through JSON, whatever the previous copy was', async () => {
   const property = fc.property(value, value, (before, after) => {
     const copy = copyView([after], copyView([before], undefined));
     expect(copy).toStrictEqual(JSON.parse(JSON.stringify([after])));
     expect(copyView([after], copy)).toBe(copy);
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });
 
 it('is not affected by later changes of the node', () => {

@@ -3,7 +3,7 @@
  * (status 'info'). Each arbitrary first generates a plan, which holds the random choices for one
  * operation, and then computes the operation's results from it.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation } from '../../../../conformance/history.ts';
 import { valueAfter } from './isolationOracle.ts';
 import type { Part } from './transactionOracle.ts';

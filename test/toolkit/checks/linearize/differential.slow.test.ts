@@ -3,7 +3,7 @@
  *
  * The long tier (BISIM_LONG=1) checks 10,000 histories per property; BISIM_SEED sets the seed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { kv } from '../../../../conformance/history.ts';
 import { searchLinearizable } from '../../../../conformance/checks/linearize/linearizability.ts';
@@ -34,18 +34,18 @@ import { isLong } from '../../../tier.ts';
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const numRuns = isLong ? 10_000 : 75;
 
-function expectAgreement(
+async function expectAgreement(
   histories: fc.Arbitrary<Operation[]>,
   check: (history: Operation[]) => { readonly verdict: string },
   bruteForceAccepts: (history: Operation[]) => boolean,
-): void {
+): Promise<void> {
   const counts = { ok: 0, violation: 0 };
   const agrees = fc.property(histories, (history) => {
     const expected = bruteForceAccepts(history) ? 'ok' : 'violation';
     counts[expected] += 1;
     expect(check(history).verdict).toBe(expected);
   });
-  fc.assert(agrees, { seed, numRuns, unbiased: true });
+  await fc.assert(agrees, { seed, numRuns, plugins: [fc.unbiased()] });
   // Agreement means little unless both verdicts occur.
   expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(numRuns / 100);
 }
@@ -60,8 +60,8 @@ describe.each(workloads)('transactions on %s', (workload) => {
   it.each([...isolationLevels, 'causal'] as const)(
     'the checker agrees with brute force at %s',
     { tags: 'full' },
-    (level) => {
-      expectAgreement(
+    async (level) => {
+      await expectAgreement(
         transactionHistories(workload),
         (history) => searchTransactions(history, level),
         (history) => isolationHolds(history, level),
@@ -72,7 +72,7 @@ describe.each(workloads)('transactions on %s', (workload) => {
 
 it.each([...isolationLevels, 'causal'] as const)(
   'the checker agrees with brute force at %s, with an initial value of 0',
-  (level) => {
+  async (level) => {
     const withZeros = (transaction: Operation): Operation => ({
       ...transaction,
       value: (transaction.value as unknown[][]).map(([kind, key, value]) => [
@@ -82,7 +82,7 @@ it.each([...isolationLevels, 'causal'] as const)(
       ]),
       result: (transaction.result as unknown[] | null)?.map((value) => value ?? 0),
     });
-    expectAgreement(
+    await expectAgreement(
       transactionHistories('registers with deletes'),
       (history) => searchTransactions(history.map(withZeros), level, { init: 0 }),
       (history) => isolationHolds(history, level),
@@ -92,8 +92,8 @@ it.each([...isolationLevels, 'causal'] as const)(
 
 it.each(['read-atomic', 'strong-session-read-atomic', 'causal'] as const)(
   'the checker agrees with brute force at %s, with partial replication',
-  (level) => {
-    expectAgreement(
+  async (level) => {
+    await expectAgreement(
       replicatedTransactions,
       (history) => searchTransactions(history, level),
       (history) => isolationHolds(history, level),
@@ -101,8 +101,8 @@ it.each(['read-atomic', 'strong-session-read-atomic', 'causal'] as const)(
   },
 );
 
-it('linearizability of transactions on a map of registers agrees with brute-force strict serializability', () => {
-  expectAgreement(
+it('linearizability of transactions on a map of registers agrees with brute-force strict serializability', async () => {
+  await expectAgreement(
     transactionHistories('registers with deletes'),
     (history) => searchLinearizable(history, multiRegister(null), { explainMs: 0 }),
     (history) => isolationHolds(history, 'strict-serializable'),
@@ -111,8 +111,8 @@ it('linearizability of transactions on a map of registers agrees with brute-forc
 
 it.each(['causal', 'causal-convergence', 'causal-memory'] as const)(
   'the checker agrees with brute force at %s, for single reads and writes',
-  (level) => {
-    expectAgreement(
+  async (level) => {
+    await expectAgreement(
       registerHistories({}),
       (history) => searchCausal(history, level),
       (history) => causalityHolds(history, level),
@@ -129,16 +129,16 @@ describe.each([
     registerHistories({ repeats, cas: true, positions: true }),
   );
 
-  it('the linearizability checker agrees with brute force', () => {
-    expectAgreement(
+  it('the linearizability checker agrees with brute force', async () => {
+    await expectAgreement(
       registerHistories({ repeats, cas: true }),
       (history) => searchLinearizable(history, kv),
       isLinearizable,
     );
   });
 
-  it('the sequential consistency checker agrees with brute force', () => {
-    expectAgreement(
+  it('the sequential consistency checker agrees with brute force', async () => {
+    await expectAgreement(
       registerHistories({ repeats }),
       (history) => searchSequential(history, kv),
       (history) => sequentialOrderExists(withoutFailed(history)),
@@ -149,8 +149,8 @@ describe.each([
     it(
       `the checker agrees with brute force at session=${guarantees.join()}`,
       { tags: 'full' },
-      () => {
-        expectAgreement(
+      async () => {
+        await expectAgreement(
           historiesWithOrWithoutPositions,
           (history) => searchSessions(history, guarantees),
           (history) => byKey(history).every((keyHistory) => guaranteesHold(keyHistory, guarantees)),
@@ -159,10 +159,10 @@ describe.each([
     );
   }
 
-  it.each([0, 2])('the checker agrees with brute force at staleness=%i', (staleness) => {
+  it.each([0, 2])('the checker agrees with brute force at staleness=%i', async (staleness) => {
     const isWriteOrCompletedRead = ({ op, status }: Operation): boolean =>
       op !== 'get' || status === 'ok';
-    expectAgreement(
+    await expectAgreement(
       historiesWithOrWithoutPositions.map((history) =>
         history.map((each) => ({ ...each, eventual: each.op === 'get' })),
       ),

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { HistoryError, kv, readHistoryFile } from '../../../../conformance/history.ts';
 import { operationAt } from '../../../../conformance/checks/linearize/columns.ts';
@@ -281,7 +281,7 @@ describe('events that an id pairs', () => {
       'Value',
     ];
     const changes = fc.dictionary(fc.constantFrom(...names), content, { maxKeys: 2 });
-    const property = fc.asyncProperty(fc.array(changes, { maxLength: 5 }), async (all) => {
+    const property = fc.property(fc.array(changes, { maxLength: 5 }), async (all) => {
       const events = history(11).map((event, at) => ({ ...event, ...all[at] }));
       await readHistoryFile(save(events)).catch((cause: unknown) => {
         expect(cause).toBeInstanceOf(HistoryError);

@@ -195,9 +195,9 @@ describe('the minimal set of operations that explains a violation', () => {
     });
   }
 
-  it('is contradictory regardless of what the other operations did', { tags: 'full' }, () => {
+  it('is contradictory regardless of what the other operations did', { tags: 'full' }, async () => {
     let checkedCount = 0;
-    const { difference } = fuzz(1000, seed, (history) => {
+    const { difference } = await fuzz(1000, seed, (history) => {
       const result = searchLinearizable(history, kv);
       const hasSpecializedReason = /is stale|does not see|recorded as failed/.test(
         result.reason ?? '',

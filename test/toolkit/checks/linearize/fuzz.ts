@@ -2,7 +2,7 @@
  * A differential fuzzer that compares a checker with brute force on small valid and corrupted
  * histories. fast-check generates the cases, and the caller prints the seed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { HistoryResult, Operation } from '../../../../conformance/history.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import type { Random } from './generator.ts';
@@ -16,11 +16,11 @@ export interface FuzzResult {
 }
 
 /** Compares `check` with brute force on `runs` histories, and stops at the first difference. */
-export function fuzz(
+export async function fuzz(
   runs: number,
   seed: number,
   check: (history: Operation[], random: Random) => HistoryResult,
-): FuzzResult {
+): Promise<FuzzResult> {
   let violations = 0;
   let difference: string | undefined;
   const compare = (caseSeed: number): boolean => {
@@ -34,9 +34,11 @@ export function fuzz(
     difference = `brute force: ${expected}, checker: ${verdict}\n${JSON.stringify(history)}`;
     return false;
   };
-  const property = fc.property(fc.integer(), compare);
-  const outcome = fc.check(property, { numRuns: runs, seed, endOnFailure: true });
-  if (outcome.failed && difference === undefined) throw outcome.errorInstance;
-  const counts = { histories: outcome.numRuns, violations };
+  let histories = 0;
+  for (const caseSeed of await fc.sample(fc.integer(), { numRuns: runs, seed })) {
+    histories += 1;
+    if (!compare(caseSeed)) break;
+  }
+  const counts = { histories, violations };
   return difference === undefined ? counts : { ...counts, difference };
 }

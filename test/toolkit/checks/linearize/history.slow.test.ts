@@ -207,15 +207,19 @@ describe('against brute force', () => {
         `${fuzzResult.violations} violations`,
     );
 
-  it(`agrees on ${runs} small histories, both valid and corrupted`, { timeout: 600_000 }, () => {
-    const fuzzResult = fuzz(runs, seed, (history) => searchLinearizable(history, kv));
-    report('all switches on', fuzzResult);
-    expect(fuzzResult.difference).toBeUndefined();
-    expect(fuzzResult.violations).toBeGreaterThan(runs / 10);
-  });
+  it(
+    `agrees on ${runs} small histories, both valid and corrupted`,
+    { timeout: 600_000 },
+    async () => {
+      const fuzzResult = await fuzz(runs, seed, (history) => searchLinearizable(history, kv));
+      report('all switches on', fuzzResult);
+      expect(fuzzResult.difference).toBeUndefined();
+      expect(fuzzResult.violations).toBeGreaterThan(runs / 10);
+    },
+  );
 
-  it('agrees with any subset of its optimizations turned off', { timeout: 600_000 }, () => {
-    const fuzzResult = fuzz(runs / 2, seed + 1, (history, random) => {
+  it('agrees with any subset of its optimizations turned off', { timeout: 600_000 }, async () => {
+    const fuzzResult = await fuzz(runs / 2, seed + 1, (history, random) => {
       const names = Object.keys(allOn) as (keyof Switches)[];
       const switchEntries = names.map((name) => [name, random(2) === 0]);
       return searchLinearizable(history, kv, { switches: Object.fromEntries(switchEntries) });
@@ -224,8 +228,8 @@ describe('against brute force', () => {
     expect(fuzzResult.difference).toBeUndefined();
   });
 
-  it('reports operations that are a violation on their own', () => {
-    fuzz(2000, seed + 2, (history) => {
+  it('reports operations that are a violation on their own', async () => {
+    await fuzz(2000, seed + 2, (history) => {
       const result = searchLinearizable(history, kv);
       if (result.verdict === 'violation') {
         const involved = result.operationsInvolved as Operation[];
@@ -252,8 +256,8 @@ describe('against brute force', () => {
       'ignores real time',
       (history: Operation[]) => history.map((operation) => ({ ...operation, invoke: 0 })),
     ],
-  ])('catches a checker that %s', (_name, misinterpret) => {
-    const fuzzResult = fuzz(2000, seed + 3, (history) =>
+  ])('catches a checker that %s', async (_name, misinterpret) => {
+    const fuzzResult = await fuzz(2000, seed + 3, (history) =>
       searchLinearizable(misinterpret(history), kv),
     );
     expect(fuzzResult.difference).toBeDefined();

@@ -1,9 +1,16 @@
 /** The recipe for fast-check in docs/bisim/code.md, on correct code and on seeded bugs. */
 import { StepRefused } from 'bisim';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hasJava } from '../../tlcPresent.ts';
 import * as code from './twoPhase.ts';
+
+async function detailsOf<Inputs>(property: fc.Property<Inputs>, numRuns = 100) {
+  let details!: fc.RunDetails<Inputs>;
+  const keep = () => ({ onAllRunsComplete: (each: typeof details) => void (details = each) });
+  await fc.assert(property, { numRuns, noDefaultPlugins: true, plugins: [keep] });
+  return details;
+}
 
 describe.skipIf(!hasJava)('random calls, with the spec as the oracle', () => {
   // Importing the recipe parses the spec, which needs Java.
@@ -11,7 +18,7 @@ describe.skipIf(!hasJava)('random calls, with the spec as the oracle', () => {
 
   it('passes correct code', async () => {
     const { followsSpec } = await recipe();
-    fc.assert(followsSpec(code), { numRuns: 1_000 });
+    await fc.assert(followsSpec(code), { numRuns: 1_000 });
   });
 
   it('shrinks a commit that lacks one vote to the five calls that it needs', async () => {
@@ -21,9 +28,10 @@ describe.skipIf(!hasJava)('random calls, with the spec as the oracle', () => {
       const decided = code.decide({ ...system, managers: oneFewer }, outcome);
       return decided && { ...decided, managers: system.managers };
     };
-    const { counterexample, errorInstance } = fc.check(followsSpec({ ...code, decide }), {
-      numRuns: 10_000,
-    });
+    const { counterexample, errorInstance } = await detailsOf(
+      followsSpec({ ...code, decide }),
+      10_000,
+    );
     expect(errorInstance).toBeInstanceOf(StepRefused);
     expect(String(errorInstance)).toContain('votes = RMs');
     const actions = counterexample![0].map(({ action }) => action);
@@ -32,7 +40,7 @@ describe.skipIf(!hasJava)('random calls, with the spec as the oracle', () => {
 
   it('fails a call that takes the legal step of another action', async () => {
     const { followsSpec } = await recipe();
-    const { counterexample } = fc.check(followsSpec({ ...code, prepare: code.giveUp }));
+    const { counterexample } = await detailsOf(followsSpec({ ...code, prepare: code.giveUp }));
     expect(counterexample).toEqual([[{ action: 'Prepare', rm: 'rm1' }]]);
   });
 });

@@ -1,7 +1,7 @@
 /** The recipe of docs/bisim/code.md: fast-check generates and shrinks calls, and the spec judges them. */
 import assert from 'node:assert/strict';
 import { createOracle } from 'bisim';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { twoPhase } from './binding.ts';
 import type * as TwoPhase from './twoPhase.ts';
 

@@ -1,5 +1,5 @@
 /** Tests what is read from a .launch file before its spec is parsed. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../../conformance/base/errors/usageError.ts';
 import { readAssignments } from '../../../../conformance/project/config/flagModel/launch/assignments.ts';
@@ -26,16 +26,16 @@ describe('the XML', () => {
     expect(() => parse(text)).toThrow(message);
   });
 
-  it('keeps the text of a value', () => {
+  it('keeps the text of a value', async () => {
     const texts = fc.string({ unit: fc.constantFrom(...'a&<>"\'; \t\n/=∈'.split('')) });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         expect(fileOf({ list: [text] }).list('list')).toEqual([text]);
       }),
     );
   });
 
-  it('is read or rejected with advice, however it is damaged', () => {
+  it('is read or rejected with advice, however it is damaged', async () => {
     const insertions = fc.constantFrom(
       '',
       '<',
@@ -49,7 +49,7 @@ describe('the XML', () => {
       '&#99999999;',
     );
     const edits = fc.array(fc.tuple(fc.nat(valid.length), fc.nat(8), insertions), { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(edits, (list) => {
         let text = valid;
         for (const [at, length, inserted] of list)

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { LineReader } from '../../../../conformance/checks/linearize/file/lineReader.ts';
 import { readTraces } from '../../../../conformance/checks/validate/readTraces.ts';
@@ -83,7 +83,7 @@ describe('changing a recorded value changes the events, or is refused', () => {
         },
       );
     const keys = fc.constantFrom(...(Object.keys(fields) as (keyof Fields)[]));
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.record(fields),
       fc.record(fields),
       keys,

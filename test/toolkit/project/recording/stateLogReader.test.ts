@@ -1,5 +1,5 @@
 /** Tests the reader of logs that have one state on each line. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../../conformance/base/errors/usageError.ts';
 import type { Recording } from '../../../../conformance/project/recording/recording.ts';
@@ -67,10 +67,10 @@ describe('a log of states', () => {
     expect(() => read({ bisim: 'trace' })).toThrow('log:1: the log has no complete state');
   });
 
-  it('yields an event for each further state, or else a usage error', () => {
+  it('yields an event for each further state, or else a usage error', async () => {
     const name = fc.constantFrom('clock', 'lastClient', 'Burst', '#meta', 'bisim', '__proto__');
     const line = fc.oneof(fc.dictionary(name, fc.jsonValue({ maxDepth: 2 })), fc.string());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line, { maxLength: 3 }), (lines) => {
         let recording: Recording;
         try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   coverageOf,
@@ -48,8 +48,8 @@ describe('covering models', () => {
   it(
     'are allowed, and with the listed model contain every triple that some allowed model has',
     { tags: 'slow' },
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(spaces, (space) => {
           const allowed = allowedByBruteForce(space);
           const triples = [...tuplesOf(space.sizes, 3)];

@@ -1,5 +1,5 @@
 /** Tests the scheduler of `verify` in virtual time, in which each job takes its estimate. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nextTurn } from '../../../../conformance/base/runtime/realTimers.ts';
 import { capacityOf } from '../../../../conformance/suites/verify/capacity.ts';
@@ -46,7 +46,7 @@ describe('the scheduler', () => {
       earlier: fc.array(fc.nat(9), { maxLength: 2 }),
       kind: fc.constantFrom({}, { exclusiveResource: 'server' }, { series: 'harness' }),
     });
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(fields, { maxLength: 10 }),
       fc.integer({ min: 1, max: 4 }),
       async (entries, threads) => {

@@ -2,7 +2,7 @@
  * Differential test: the engine must give random expressions the same values as TLC, and must fail
  * to evaluate the same ones.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../../conformance/tla/engine/loadProgram.ts';
 import { EvaluationError } from '../../../../conformance/tla/engine/errors.ts';
@@ -80,7 +80,10 @@ describe.skipIf(!hasJava)('the engine', () => {
     { timeout },
     async () => {
       for (let run = 0; run < runs; run += 1) {
-        const sampled = fc.sample(anyExpression, { seed: seed + run, numRuns: expressionsPerRun });
+        const sampled = await fc.sample(anyExpression, {
+          seed: seed + run,
+          numRuns: expressionsPerRun,
+        });
         expect(await findDifferences(`Drawn${run}`, sampled)).toEqual([]);
       }
     },

@@ -2,7 +2,7 @@
  * Generates random, well-typed TLA+ expressions. Most can be evaluated, but some divide by 0, take
  * the head of an empty sequence or CHOOSE from an empty set.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 type Type = 'int' | 'bool' | 'text' | 'set' | 'sets' | 'seq' | 'fcn' | 'record';
 

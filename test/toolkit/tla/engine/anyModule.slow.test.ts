@@ -4,7 +4,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fromTla } from '../../../../conformance/tla/engine/fromTla.ts';
 import type { Program } from '../../../../conformance/tla/engine/program.ts';
@@ -65,7 +65,9 @@ describe.skipIf(!hasJava)('the engine', () => {
   it.each(seeds)(
     `finds the same steps as TLC in ${modulesPerRun} modules, with BISIM_SEED=%i`,
     async (seed) => {
-      const { modules, cfg } = modelOf(fc.sample(anyModule, { seed, numRuns: modulesPerRun }));
+      const { modules, cfg } = modelOf(
+        await fc.sample(anyModule, { seed, numRuns: modulesPerRun }),
+      );
       const folder = await mkdtemp(join(tmpdir(), 'bisim-modules-'));
       for (const [name, text] of Object.entries(modules))
         await writeFile(join(folder, `${name}.tla`), `---- MODULE ${name} ----\n${text}\n====\n`);

@@ -1,7 +1,7 @@
 // Generates random TLA+ modules, each with a library that it both extends and instantiates, to
 // compare the engine with TLC. Expressions are well typed and total, so that one run of TLC can
 // check many modules. `§` stands for the module's number, and a form is an expression template.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 type Type = string;
 
@@ -267,7 +267,7 @@ export function generateModule(generator: ExpressionGenerator): GeneratedModule 
 
 export const anyGenerator = (grammar: Grammar): fc.Arbitrary<ExpressionGenerator> =>
   fc
-    .noBias(fc.infiniteStream(fc.nat()))
+    .noBias(fc.iterator(fc.nat(), { minLength: Infinity }))
     .map((numbers) => new ExpressionGenerator(numbers, grammar));
 
 export const anyModule = anyGenerator({ types, leaves, forms }).map(generateModule);

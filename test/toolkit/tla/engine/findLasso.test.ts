@@ -1,7 +1,7 @@
 // Compares the liveness checker with the definition of temporal formulas, on all short lassos. A
 // lasso is a path that ends in a cycle. Each step of the graph has a letter, which gives the truth
 // value of every atomic formula in that step.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { TableMemory } from '../../../../conformance/tla/engine/search/tableMemory.ts';
 import { Alphabet, setBit } from '../../../../conformance/tla/engine/temporal/alphabet.ts';
@@ -108,7 +108,7 @@ const never: Formula = { kind: 'or', parts: [] };
 it(
   'finds only fair lassos that violate the property, and misses no short one',
   { tags: 'slow' },
-  () => {
+  async () => {
     let violatedCount = 0;
     const property = fc.property(
       fc.tuple(steps, steps, steps),
@@ -123,7 +123,7 @@ it(
         return satisfies(graph, [...prefix, ...cycle], prefix.length, violation);
       },
     );
-    fc.assert(property, { seed: 1, numRuns });
+    await fc.assert(property, { seed: 1, numRuns });
     expect(violatedCount / numRuns).toBeGreaterThan(0.2);
     expect(violatedCount / numRuns).toBeLessThan(0.8);
   },

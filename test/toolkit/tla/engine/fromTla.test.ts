@@ -21,21 +21,25 @@ const tryConvert = (value: TlaValue): ReturnType<typeof fromTla> | undefined => 
   }
 };
 
-it('converts a value in the same way whatever the previous value was', { tags: 'slow' }, () => {
-  const pairs = fc.tuple(anyValue, anyValue);
-  fc.assert(
-    fc.property(pairs, ([value, before]) => {
-      const [converted, previous] = [tryConvert(value), tryConvert(before)];
-      if (converted === undefined || previous === undefined) return;
-      const reconverted = fromTla(value, previous);
-      expect(show(reconverted)).toBe(show(converted));
-      expect(hashOf(reconverted)).toBe(hashOf(converted));
-      expect(fromTla(value, reconverted)).toBe(reconverted);
-      expect(show(fromTla(value, previous, before))).toBe(show(converted));
-    }),
-    { numRuns: 1_000 },
-  );
-});
+it(
+  'converts a value in the same way whatever the previous value was',
+  { tags: 'slow' },
+  async () => {
+    const pairs = fc.tuple(anyValue, anyValue);
+    await fc.assert(
+      fc.property(pairs, ([value, before]) => {
+        const [converted, previous] = [tryConvert(value), tryConvert(before)];
+        if (converted === undefined || previous === undefined) return;
+        const reconverted = fromTla(value, previous);
+        expect(show(reconverted)).toBe(show(converted));
+        expect(hashOf(reconverted)).toBe(hashOf(converted));
+        expect(fromTla(value, reconverted)).toBe(reconverted);
+        expect(show(fromTla(value, previous, before))).toBe(show(converted));
+      }),
+      { numRuns: 1_000 },
+    );
+  },
+);
 
 it('does not reread an object that is identical to the one in the previous value', () => {
   let readCount = 0;

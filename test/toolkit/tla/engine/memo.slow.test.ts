@@ -1,7 +1,7 @@
 // Differential tests of the memo on generated protocols: however it is configured, a search must
 // find the same states in the same order, with the same counts, violations and errors, as without
 // it. The long tier (BISIM_LONG=1) tries 20 seeds, with more searches for each.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EvaluationError } from '../../../../conformance/tla/engine/errors.ts';
 import { explore } from '../../../../conformance/tla/engine/explore.ts';
@@ -121,8 +121,8 @@ describe.skipIf(!hasJava)('the memo', () => {
     { tags: 'full' },
     async (seed) => {
       const protocols = [
-        ...fc.sample(anyTotalProtocol, { seed, numRuns: 12 }),
-        ...fc.sample(anyPartialProtocol, { seed: -seed, numRuns: 12 }),
+        ...(await fc.sample(anyTotalProtocol, { seed, numRuns: 12 })),
+        ...(await fc.sample(anyPartialProtocol, { seed: -seed, numRuns: 12 })),
       ];
       const { programOf } = await loadModule(`Protocols${seed}`, moduleOfProtocols(protocols));
       const verdicts = new Set<string>();
@@ -153,7 +153,10 @@ describe.skipIf(!hasJava)('the memo', () => {
   );
 
   it.each(seeds)('counts the same states as TLC, with BISIM_SEED=%i', async (seed) => {
-    const protocols = fc.sample(anyTotalProtocol, { seed: seed + 1_000, numRuns: isLong ? 8 : 3 });
+    const protocols = await fc.sample(anyTotalProtocol, {
+      seed: seed + 1_000,
+      numRuns: isLong ? 8 : 3,
+    });
     const { module, programOf } = await loadModule(`Counted${seed}`, moduleOfProtocols(protocols));
     const cfg = `INIT Init NEXT Next ${protocolConstants} CONSTRAINT Within ACTION_CONSTRAINT Allowed CHECK_DEADLOCK FALSE`;
     const { verdict, message, distinct, generated } = await runTlc({

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   packBits,
@@ -16,7 +16,7 @@ function pack(words: readonly number[]): Int32Array {
   return record.slice(0, packBits(Int32Array.from(words), words.length, record));
 }
 
-it('packs a vector reversibly, and alike however many unused words follow', () => {
+it('packs a vector reversibly, and alike however many unused words follow', async () => {
   const anyVector = fc.array(anyWord, { maxLength: 120, size: 'max' });
   const property = fc.property(anyVector, fc.nat(70), (words, unused) => {
     const longer = [...words, ...new Array<number>(unused).fill(0)];
@@ -26,5 +26,5 @@ it('packs a vector reversibly, and alike however many unused words follow', () =
     unpackBits(record, record.length, unpacked, longer.length);
     expect([...unpacked]).toEqual(longer);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });

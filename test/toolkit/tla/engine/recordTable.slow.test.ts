@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LimitReached } from '../../../../conformance/tla/engine/errors.ts';
 import {
@@ -40,10 +40,10 @@ describe(`a record table, with BISIM_SEED=${seed}`, () => {
   it.each([
     ['their own hashes', 5_000, undefined],
     ['equal hashes', 600, 7],
-  ])('numbers records with %s as a Map does', (_, numRuns, hash) => {
+  ])('numbers records with %s as a Map does', async (_, numRuns, hash) => {
     const table = new RecordTable();
     const indexes = new Map<string, number>();
-    const records = fc.sample(anyRecord, { seed, numRuns });
+    const records = await fc.sample(anyRecord, { seed, numRuns });
     for (const record of records)
       if (!indexes.has(record.join())) indexes.set(record.join(), indexes.size);
     const added = records.map((each) => table.add(Int32Array.from(each), 0, each.length, hash));

@@ -1,7 +1,7 @@
 // Tests the reader of the state graphs that TLC, the TLA+ model checker, dumps in Graphviz's dot
 // format. A node's id is the fingerprint (hash) of its state.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { assertComplete, edgeSource, stateOf } from '../../../../conformance/tla/graph/graph.ts';
 import { GraphError } from '../../../../conformance/tla/graph/graphError.ts';
@@ -202,22 +202,18 @@ describe('readDot', () => {
       { minLength: 1, maxLength: 6 },
     );
     await fc.assert(
-      fc.asyncProperty(
-        corruptions,
-        fc.integer({ min: 1, max: 500 }),
-        async (changes, chunkBytes) => {
-          const damaged = Buffer.from(bytes);
-          for (const [at, byte] of changes) damaged[at] = byte;
-          await errorCodeOf(() => readDump(damaged, {}, chunkBytes));
-        },
-      ),
+      fc.property(corruptions, fc.integer({ min: 1, max: 500 }), async (changes, chunkBytes) => {
+        const damaged = Buffer.from(bytes);
+        for (const [at, byte] of changes) damaged[at] = byte;
+        await errorCodeOf(() => readDump(damaged, {}, chunkBytes));
+      }),
       { numRuns: isLong ? 3000 : 500 },
     );
   });
 
   it('reads back any string value from its doubly escaped form', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.string({ unit: 'grapheme' }), async (text) => {
+      fc.property(fc.string({ unit: 'grapheme' }), async (text) => {
         const printed = text.replace(/["\\]/g, '\\$&');
         fc.pre(!/[\n\r\t\f]/.test(text) && !/\p{Surrogate}/u.test(text));
         const dump = `${dumpHeader}${nodeLine('1', `/\\ s = "${printed}"\n/\\ x = 1`, true)}${edgeLine('1', '1', 'A')}}\n}`;

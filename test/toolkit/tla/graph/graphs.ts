@@ -1,7 +1,7 @@
 /**
  * Graph fixtures for tests: builders for TLC's dot dumps, and a fast-check arbitrary for graphs.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { GraphBuilder } from '../../../../conformance/tla/graph/graphBuilder.ts';
 import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
 import { GraphError } from '../../../../conformance/tla/graph/graphError.ts';

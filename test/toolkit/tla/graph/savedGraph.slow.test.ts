@@ -1,7 +1,7 @@
 // Tests the compressed file format in which state graphs are saved.
 
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GraphBuilder } from '../../../../conformance/tla/graph/graphBuilder.ts';
 import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
@@ -66,8 +66,8 @@ function messageGraph(processes: number): StateGraph {
 }
 
 describe('encodeGraph and decodeGraph', () => {
-  it('round-trip a graph, including its numbering and order', { tags: 'full' }, () => {
-    fc.assert(
+  it('round-trip a graph, including its numbering and order', { tags: 'full' }, async () => {
+    await fc.assert(
       fc.property(anyGraph, fc.constantFrom('small' as const, 'fast' as const), (graph, effort) => {
         const decoded = decodeGraph(encodeGraph(graph, { effort }));
         expect(describeGraph(decoded)).toEqual(describeGraph(graph));
@@ -106,29 +106,33 @@ describe('encodeGraph and decodeGraph', () => {
     },
   );
 
-  it('round-trip arbitrary values and arbitrary changes between them', { tags: 'full' }, () => {
-    fc.assert(
-      fc.property(
-        fc.array(fc.tuple(anyValue, anyValue), { minLength: 2, maxLength: 8 }),
-        (rows) => {
-          const values = new ValueTable();
-          const builder = new GraphBuilder(['n', 'a', 'b'], values);
-          const label = builder.label({ action: 'Step', args: [rows[0]![0]] });
-          rows.forEach(([a, b], n) => {
-            builder.addState(
-              n,
-              Int32Array.of(values.intern(n), values.intern(a), values.intern(b)),
-              n === 0,
-            );
-            builder.addEdge(n, label, (n + 1) % rows.length);
-          });
-          const graph = builder.finish();
-          expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
-        },
-      ),
-      { numRuns: 300 },
-    );
-  });
+  it(
+    'round-trip arbitrary values and arbitrary changes between them',
+    { tags: 'full' },
+    async () => {
+      await fc.assert(
+        fc.property(
+          fc.array(fc.tuple(anyValue, anyValue), { minLength: 2, maxLength: 8 }),
+          (rows) => {
+            const values = new ValueTable();
+            const builder = new GraphBuilder(['n', 'a', 'b'], values);
+            const label = builder.label({ action: 'Step', args: [rows[0]![0]] });
+            rows.forEach(([a, b], n) => {
+              builder.addState(
+                n,
+                Int32Array.of(values.intern(n), values.intern(a), values.intern(b)),
+                n === 0,
+              );
+              builder.addEdge(n, label, (n + 1) % rows.length);
+            });
+            const graph = builder.finish();
+            expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
+          },
+        ),
+        { numRuns: 300 },
+      );
+    },
+  );
 
   it('round-trip changes to nested sets, sequences, records and functions', () => {
     const shapes: TlaValue[] = [
@@ -224,7 +228,7 @@ describe('encodeGraph and decodeGraph', () => {
       maxLength: 4,
     });
     await fc.assert(
-      fc.asyncProperty(corruptions, async (changes) => {
+      fc.property(corruptions, async (changes) => {
         const damaged = Buffer.from(body);
         for (const [at, byte] of changes) damaged[at] = byte;
         const checksummedBytes = Buffer.concat([

@@ -1,7 +1,7 @@
 // Tests the reader of the trace files that TLC writes in simulation mode. In the sample file, `act`
 // is an auxiliary variable that records the action and arguments of each step.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   SimulationReader,
@@ -110,7 +110,7 @@ describe('SimulationReader', () => {
         ).not.toBe('no error');
       }
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.nat({ max: sampleTrace.length }),
           fc.string({ maxLength: 3 }),
           async (at, text) => {

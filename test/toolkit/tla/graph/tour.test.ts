@@ -1,7 +1,7 @@
 // Tests paths through a state graph: shortest paths, and tours, which are paths from an initial
 // state that together cover every edge.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { StateGraph } from '../../../../conformance/tla/graph/graph.ts';
 import {
@@ -29,8 +29,8 @@ describe('edgeTours', () => {
   it(
     'cover every edge of a graph, start at initial states and respect the maximum length',
     { tags: 'slow' },
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(anyGraph, fc.integer({ min: 0, max: 30 }), fc.nat(), (graph, slack, seed) => {
           const depth = Math.max(...pathTree(graph).depth);
           const maxLength = depth + 1 + slack;
@@ -50,8 +50,8 @@ describe('edgeTours', () => {
     },
   );
 
-  it('are deterministic for a seed, and differ between seeds', () => {
-    const [graph] = fc.sample(anyGraph, { numRuns: 1, seed: 5 });
+  it('are deterministic for a seed, and differ between seeds', async () => {
+    const [graph] = await fc.sample(anyGraph, { numRuns: 1, seed: 5 });
     const tours = (seed: number): number[][] =>
       [...edgeTours(graph!, { maxLength: 60, seed })].map((tour) => [...tour.edges]);
     expect(tours(1)).toEqual(tours(1));
@@ -77,8 +77,8 @@ describe('shortestPath', () => {
   it(
     'reaches a node in as many edges as its depth, and no shorter path exists',
     { tags: 'slow' },
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(anyGraph, (graph) => {
           const { depth } = pathTree(graph);
           for (let node = 0; node < graph.nodeCount; node++) {

@@ -1,5 +1,5 @@
 /** A fast-check arbitrary for traces, used by the property tests of trace files. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Trace } from '../../../../conformance/tla/graph/traces/simulation.ts';
 import { ValueTable } from '../../../../conformance/tla/value/table.ts';
 import { anyValue } from '../value/valueArbitrary.ts';

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GraphError } from '../../../../conformance/tla/graph/graphError.ts';
 import { readItf, writeItf } from '../../../../conformance/tla/graph/traces/itf.ts';
@@ -60,21 +60,25 @@ const formats: Record<
 
 for (const [format, { write, read }] of Object.entries(formats)) {
   describe(`a trace as ${format}`, () => {
-    it('round-trips with arbitrary values, into a different value table', { tags: 'full' }, () => {
-      fc.assert(
-        fc.property(anyTrace, ({ trace, parameterNames, loop }) => {
-          // The `facts` of a trace are free-form text metadata.
-          const facts = { source: 'Voting.tla', note: '"quoted" \n' };
-          const options = { parameterNames, facts, ...(loop === undefined ? {} : { loop }) };
-          const text = write(trace, options);
-          const decoded = read(text, { parameterNames });
-          expect(plainTrace(decoded)).toEqual(plainTrace(trace));
-          expect([decoded.loop, decoded.facts]).toMatchObject([loop, facts]);
-          expect(write(decoded, options)).toBe(text);
-        }),
-        { numRuns: 300 },
-      );
-    });
+    it(
+      'round-trips with arbitrary values, into a different value table',
+      { tags: 'full' },
+      async () => {
+        await fc.assert(
+          fc.property(anyTrace, ({ trace, parameterNames, loop }) => {
+            // The `facts` of a trace are free-form text metadata.
+            const facts = { source: 'Voting.tla', note: '"quoted" \n' };
+            const options = { parameterNames, facts, ...(loop === undefined ? {} : { loop }) };
+            const text = write(trace, options);
+            const decoded = read(text, { parameterNames });
+            expect(plainTrace(decoded)).toEqual(plainTrace(trace));
+            expect([decoded.loop, decoded.facts]).toMatchObject([loop, facts]);
+            expect(write(decoded, options)).toBe(text);
+          }),
+          { numRuns: 300 },
+        );
+      },
+    );
 
     it('preserves integers beyond the safe range exactly', () => {
       const big = 2n ** 70n;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { moduleNames } from '../../../../conformance/tla/modules/moduleNames.ts';
 
@@ -66,10 +66,10 @@ describe('the bound variables of an expression', () => {
   });
 });
 
-it('can read the names of any text', () => {
+it('can read the names of any text', async () => {
   const words = String.raw`top == ( ) [ ] , LET IN MODULE ==== (* " \A CONSTANT INSTANCE _ .`;
   const texts = fc.array(fc.constantFrom(...words.split(' '))).map((each) => each.join(' '));
-  fc.assert(
+  await fc.assert(
     fc.property(texts.map(moduleOf), (text) => {
       const { exported, introduced } = moduleNames(text);
       expect([...introduced]).toEqual(expect.arrayContaining([...exported]));

@@ -162,7 +162,11 @@ const stateText = ({ state }: Sample): string =>
 
 describe.skipIf(!hasJava)('generated expressions', { timeout: 900_000 }, () => {
   it.each(seeds(10))('have the engine’s values, with BISIM_SEED=%i', async (seed) => {
-    const expressions = generate(seed, rootForms.length * (isLong ? 3 : 1), generateExpression);
+    const expressions = await generate(
+      seed,
+      rootForms.length * (isLong ? 3 : 1),
+      generateExpression,
+    );
     await writeModule('Tools', sharedModules.Tools);
     const parsed = await parse(await writeModule('Expressions', moduleOf(expressions)));
     const program = await programOf(parsed, cfgText);
@@ -171,7 +175,7 @@ describe.skipIf(!hasJava)('generated expressions', { timeout: 900_000 }, () => {
       -1,
       names.map(() => 0),
     ) as Set<TlaValue>[];
-    const states = generate(seed, 2 * samplesPerExpression * expressions.length, (writer) =>
+    const states = await generate(seed, 2 * samplesPerExpression * expressions.length, (writer) =>
       sets.map((set) => writer.pick([...set])),
     );
     for (const [scope, symbolicConstants] of Object.entries(scopes)) {

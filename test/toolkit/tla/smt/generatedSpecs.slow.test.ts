@@ -119,7 +119,7 @@ describe.skipIf(!hasJava)('generated specs', () => {
   it.each(seeds(15))(
     'are proved only if they are safe, with BISIM_SEED=%i',
     async (seed) => {
-      const texts = generate(seed, isLong ? 250 : 20, generateSpec);
+      const texts = await generate(seed, isLong ? 250 : 20, generateSpec);
       await writeModule('Tools', sharedModules.Tools);
       const body = [header, tla`ASSUME N >= 2 /\ Leader \in Nodes`, 'VARIABLES x, y', ...texts];
       const spec = await parse(await writeModule('Specs', body.join('\n')));

@@ -4,7 +4,7 @@
 // In a template, `«t»` is a placeholder for an expression of type t, and `«t/u»` for one that may
 // use the fresh name `$`, of type u. T stands for the result type, E for the type of its elements,
 // and U for a random type. `leaves` end the recursion, and `forms` continue it.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyGenerator, type Grammar, type ExpressionGenerator } from '../engine/anyModule.ts';
 
 export const lines = (text: TemplateStringsArray): string[] => text.raw[0]!.trim().split(/\n\s*/);
@@ -120,12 +120,12 @@ export const grammar: Grammar = {
 };
 
 /** Calls `write` `count` times, each time with a different random generator of expressions. */
-export function generate<T>(
+export async function generate<T>(
   seed: number,
   count: number,
   write: (w: ExpressionGenerator, index: number) => T,
-): T[] {
-  return fc.sample(anyGenerator(grammar), { seed, numRuns: count }).map(write);
+): Promise<T[]> {
+  return (await fc.sample(anyGenerator(grammar), { seed, numRuns: count })).map(write);
 }
 
 export const header = 'EXTENDS Tools\nCONSTANTS N, Nodes, Leader, None';

@@ -1,7 +1,7 @@
 // Random specs over several constant sets, whose invariants depend on overlaps and on counting. Most
 // are a step away from a true statement, such as a threshold that is off by one, so that a small
 // mistake in the translation proves a false one. The templates are explained in grammar.ts.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyGenerator, type ExpressionGenerator, type Grammar } from '../engine/anyModule.ts';
 import { lines } from './grammar.ts';
 
@@ -191,5 +191,5 @@ Next§ == ${fill(next.replace('«fact/node»', writer.pick(['TRUE', 'n # «node�
   };
 }
 
-export const generateSpecs = (seed: number, count: number): OpenSetSpec[] =>
-  fc.sample(anyGenerator(grammar), { seed, numRuns: count }).map(generateSpec);
+export const generateSpecs = async (seed: number, count: number): Promise<OpenSetSpec[]> =>
+  (await fc.sample(anyGenerator(grammar), { seed, numRuns: count })).map(generateSpec);

@@ -75,8 +75,8 @@ async function findViolation(
 
 describe.skipIf(!hasJava).each(seeds(4))(
   'generated specs with open sets, BISIM_SEED=%i',
-  (seed) => {
-    const specs = generateSpecs(seed, isLong ? 250 : 40);
+  async (seed) => {
+    const specs = await generateSpecs(seed, isLong ? 250 : 40);
     const violatedSpecs: OpenSetSpec[] = [];
     let module: ParsedModule;
     afterEach(() => vi.restoreAllMocks());

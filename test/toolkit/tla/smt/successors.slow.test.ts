@@ -83,7 +83,9 @@ describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
           variables.map((name, i) => [name, values.value(states[node * variables.length + i]!)]),
         );
       const nodes = Array.from({ length: graph.nodeCount }, (_, i) => i);
-      for (const node of generate(seeds(1)[0]!, isLong ? 20 : 2, (writer) => writer.pick(nodes)))
+      for (const node of await generate(seeds(1)[0]!, isLong ? 20 : 2, (writer) =>
+        writer.pick(nodes),
+      ))
         await expectSuccessors(spec, actions, {
           name: `node ${node}`,
           stateConstraint: and(spec.holds('TypeOK'), spec.allEqual(spec.state, stateOf(node))),
@@ -95,7 +97,7 @@ describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
   );
 
   it.each(seeds(5))('follow instances and overrides, with BISIM_SEED=%i', async (seed) => {
-    const randomModules = generate(seed, isLong ? 50 : 5, generateModule);
+    const randomModules = await generate(seed, isLong ? 50 : 5, generateModule);
     const { modules, cfg } = modelOf(randomModules);
     modules['Typed'] = [
       'EXTENDS Root',

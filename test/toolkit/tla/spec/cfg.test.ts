@@ -1,6 +1,6 @@
 // Tests the parser and writer of cfg files, which configure a model for TLC.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatCfg, parseCfg, type Cfg } from '../../../../conformance/tla/spec/cfg.ts';
 import { cfgForJar } from '../../../../conformance/tla/tlc/cfgSections.ts';

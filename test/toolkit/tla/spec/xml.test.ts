@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readExport } from '../../../../conformance/tla/spec/loadSpec.ts';
 import { childText, parseXml, XmlError } from '../../../../conformance/tla/spec/xml.ts';

@@ -2,7 +2,7 @@
 // markers `@!@!@STARTMSG code:severity @!@!@` and `@!@!@ENDMSG code @!@!@`. Its `reasons` are the
 // codes of the messages nested in it, and it is `closed` if its end marker was seen.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameReader, type FrameEvent } from '../../../../conformance/tla/tlc/frames.ts';
 import { forAll } from '../../../forAll.ts';

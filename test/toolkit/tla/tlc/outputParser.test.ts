@@ -1,7 +1,7 @@
 // Tests the parser of TLC's output. The numbers in messages are TLC's message codes, followed by
 // the severity (0 is information, 1 an error and 4 a state).
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameReader } from '../../../../conformance/tla/tlc/frames.ts';
 import { TlcReader } from '../../../../conformance/tla/tlc/outputParser.ts';

@@ -1,7 +1,7 @@
 // Tests `ValueTable`, which parses TLA+ values, interns them (equal values get the same numeric
 // ID), and converts IDs back to frozen JavaScript values or to text.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ValueTable } from '../../../../conformance/tla/value/table.ts';
 import {
@@ -126,7 +126,7 @@ describe('parse', () => {
     expect(table.intern(table.value(id))).toBe(id);
   });
 
-  it('throws only ValueError for any text', () => {
+  it('throws only ValueError for any text', async () => {
     const table = new ValueTable();
     const token = fc.constantFrom(
       ...'{}[]()<>,"\\:@|-. a1\n',
@@ -144,7 +144,7 @@ describe('parse', () => {
       fc.string(),
       fc.array(token, { maxLength: 30 }).map((t) => t.join('')),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         const code = errorCodeOf(() => table.parse(text));
         expect(code).not.toBe('');
@@ -173,8 +173,8 @@ describe('intern', () => {
   it(
     'gives equal values the same ID and text, regardless of their representation',
     { tags: 'slow' },
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(anyValue, (value) => {
           const table = new ValueTable();
           const id = table.intern(value);
@@ -191,8 +191,8 @@ describe('intern', () => {
     },
   );
 
-  it('gives different values different IDs', () => {
-    fc.assert(
+  it('gives different values different IDs', async () => {
+    await fc.assert(
       fc.property(anyValue, anyValue, (a, b) => {
         const table = new ValueTable();
         const [x, y] = [table.intern(a), table.intern(b)];

@@ -2,7 +2,7 @@
  * Generates arbitrary TLA+ values in JavaScript form, and alternative representations that must
  * compare equal to them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { modelValue, type TlaValue } from '../../../../conformance/tla/value/value.ts';
 import { anyCodePoint } from '../../../anyCodePoint.ts';
 

@@ -16,10 +16,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { doctorReportSchema } from '../../../../conformance/results/schemas/doctorReport.ts';
 import { toolConfigFiles } from '../../../../conformance/ui/commands/init/projectSetup.ts';
 import { exampleFiles } from '../../lockExample.ts';
-import {
-  exitCodeForFindings,
-  nodeVersion,
-} from '../../../../conformance/ui/commands/doctor/doctor.ts';
+import { exitCodeForFindings } from '../../../../conformance/ui/commands/doctor/doctor.ts';
 import { packageVersion } from '../../../../conformance/base/installation/packageVersion.ts';
 import { hasJava } from '../../tlcPresent.ts';
 import { assertBuildIsFresh } from '../../toyProject.ts';
@@ -193,9 +190,7 @@ describe('doctor', () => {
     expect([exit, findingState(out, 'cache')]).toEqual([3, 'missing']);
   });
 
-  it('refuses a Node that is too old, and ranks machine problems above project problems', () => {
-    expect(() => nodeVersion('20.18.3')).toThrow('Node 20.18.3 is too old');
-    expect(nodeVersion('22.0.0')).toBe('22.0.0');
+  it('ranks machine problems above project problems', () => {
     const exitCodeFor = (...states: ('ok' | 'absent' | 'missing' | 'wrong' | 'stale')[]) =>
       exitCodeForFindings(states.map((status) => ({ name: status, state: status, found: '' })));
     expect([

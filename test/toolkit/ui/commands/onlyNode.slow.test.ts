@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { runInProcess, verifyInProcess } from '../../runInProcess.ts';
 import { serveJre, tarGz } from '../../tla/tlc/jreMirror.ts';
 import { hasJava, testJar } from '../../tlcPresent.ts';
@@ -95,4 +95,14 @@ describe.skipIf(!hasJava)('a machine with only Node', () => {
     expect(await exited).toMatchObject({ exitCode: 130 });
     expect(jresInCache()).toEqual([]);
   });
+});
+
+it('refuses a Node that is too old', async () => {
+  const project = new ToyProject({
+    'old.cjs': "Object.defineProperty(process.versions, 'node', { value: '24.13.0' });",
+  });
+  onTestFinished(() => project.remove());
+  const { exitCode, stderr } = await project.run(['verify'], { NODE_OPTIONS: '-r ./old.cjs' });
+  expect(stderr).toContain('Node 24.13.0 is too old');
+  expect(exitCode).toBe(3);
 });

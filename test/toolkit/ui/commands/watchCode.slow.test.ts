@@ -1,7 +1,7 @@
 /** Tests `replay --watch` and `verify --watch`, in real processes. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { deferredIf, isLong, seedOfTier } from '../../../tier.ts';
 import { hasJava } from '../../tlcPresent.ts';
@@ -54,10 +54,10 @@ function createProject(files: Record<string, string> = {}): ToyProject {
 }
 
 /** Each file is broken and later repaired, in a seeded order. */
-function seededEdits(): Record<string, string>[] {
+async function seededEdits(): Promise<Record<string, string>[]> {
   const names = Object.keys(correct) as (keyof typeof correct)[];
   const shuffled = fc.shuffledSubarray(names, { minLength: names.length });
-  const rounds = fc.sample(shuffled, { seed: seedOfTier, numRuns: isLong ? 6 : 1 });
+  const rounds = await fc.sample(shuffled, { seed: seedOfTier, numRuns: isLong ? 6 : 1 });
   return rounds.flat().flatMap((name, i) => {
     const remark = name.endsWith('.ts') ? `// edit ${i}\n` : '';
     return [{ [name]: broken[name] }, { [name]: correct[name] + remark }];
@@ -78,7 +78,7 @@ describe.skipIf(!hasJava).for(['replay', 'verify'] as const)('%s --watch', (comm
         /^(\w+): .*\n$/m.exec(
           (await project.run([...args, ...flags])).stdout.split(/^/m).at(-1)!,
         )?.[1];
-      for (const edit of seededEdits()) {
+      for (const edit of await seededEdits()) {
         project.write(edit);
         const { verdict } = await watcher.result();
         const others = [await verdictOf(), await verdictOf('--no-cache')];

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import {
   storedFailuresMax,
@@ -105,13 +105,13 @@ describe('saving failures', () => {
     expect(readdirSync(folder)).toContain('notes.json');
   });
 
-  it('restores whole, partial and omitted states', () => {
+  it('restores whole, partial and omitted states', async () => {
     const state = fc.dictionary(fc.constantFrom('x', 'y'), fc.constantFrom('1', '2'));
     const property = fc.property(fc.array(fc.option(state, { nil: undefined })), (states) => {
       const steps = states.map((values) => ({ args: [], state: values }));
       expect(unpackSteps(packSteps(steps))).toEqual(steps);
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 });
 

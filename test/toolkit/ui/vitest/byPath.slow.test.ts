@@ -1,5 +1,5 @@
 /** Tests the entry points of bisim/vitest on a binding that is given by its path, and the titles of a suite. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
@@ -47,10 +47,11 @@ async function runVitest(...args: string[]): Promise<Record<string, string>[]> {
     join(repository, 'node_modules/vitest/vitest.mjs'),
     'run',
     '--reporter=json',
+    '--outputFile=tests.json',
     ...args,
   ];
-  const { stdout } = await execa(process.execPath, command, { cwd: project, reject: false });
-  const report = JSON.parse(stdout) as {
+  await execa(process.execPath, command, { cwd: project, reject: false });
+  const report = JSON.parse(readFileSync(join(project, 'tests.json'), 'utf8')) as {
     testResults: { assertionResults: { title: string; status: string }[] }[];
   };
   return report.testResults.map(({ assertionResults }) =>
@@ -68,7 +69,7 @@ describe.skipIf(!hasJava)('a binding that is given by its path', () => {
   });
 
   it('is selected by a filter of titles', async () => {
-    const results = await runVitest('-t', 'Dial.tla path 1|random paths conform$');
+    const results = await runVitest('-t', 'Dial.tla > path 1|random paths conform$');
     const failed = results.map((tests) =>
       Object.keys(tests).filter((title) => tests[title] === 'failed'),
     );

@@ -5,7 +5,7 @@
  *
  * The long tier (BISIM_LONG=1) runs 20,000 schedules (5 CPU minutes).
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { truncate } from '../../../../src/protocol/membership/truncation.ts';
 import { base } from '../../../../src/protocol/membership/state.ts';
@@ -35,10 +35,10 @@ describe('random schedules', () => {
   it(
     'preserve every invariant while all members are replaced',
     { tags: 'full', timeout: 1_800_000 },
-    () => {
+    async () => {
       const actionCounts = new Map<string, number>();
       const finalEpochCounts = new Map<number, number>();
-      fc.assert(
+      await fc.assert(
         fc.property(bounds, fc.integer(), (scheduleBounds, scheduleSeed) => {
           const {
             world,

@@ -1,5 +1,5 @@
 /** Compares `CommandLog` with a plain array, with and without a truncated prefix. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CommandLog, noop, sameCommand } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';

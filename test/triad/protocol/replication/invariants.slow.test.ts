@@ -3,7 +3,7 @@
  * replicas for more than 50 slots, with message loss, duplication and reordering, crashes, slow
  * clocks and overlapping fsyncs. Every invariant is checked after every step.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mapByName } from '../../bindings/paxosGroup/model.ts';
 import type { World } from '../../bindings/paxosGroup/world.ts';
@@ -44,25 +44,30 @@ const longRunBounds: Bounds = {
 };
 
 describe('random schedules', () => {
-  it(`keep every invariant in ${numRuns} schedules`, { tags: 'full', timeout: 240_000 }, () => {
-    const actionCounts = new Map<string, number>();
-    let successfulCalls = 0;
-    fc.assert(
-      fc.property(bounds, fc.integer(), (sampledBounds, scheduleSeed) => {
-        const outcome = runSchedule(sampledBounds, scheduleSeed, 160);
-        for (const step of outcome.steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
-        successfulCalls += Object.values(outcome.world.calls).filter(
-          (c) => c.status === 'ok',
-        ).length;
-        expect(outcome.violatedInvariant).toBeUndefined();
-      }),
-      { numRuns, seed },
-    );
-    // The schedules must not be vacuous: all 28 actions ran often, and many requests succeeded.
-    expect([...actionCounts.keys()].sort()).toHaveLength(28);
-    expect(Math.min(...actionCounts.values())).toBeGreaterThan(20);
-    expect(successfulCalls).toBeGreaterThan(1_000);
-  });
+  it(
+    `keep every invariant in ${numRuns} schedules`,
+    { tags: 'full', timeout: 240_000 },
+    async () => {
+      const actionCounts = new Map<string, number>();
+      let successfulCalls = 0;
+      await fc.assert(
+        fc.property(bounds, fc.integer(), (sampledBounds, scheduleSeed) => {
+          const outcome = runSchedule(sampledBounds, scheduleSeed, 160);
+          for (const step of outcome.steps)
+            actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
+          successfulCalls += Object.values(outcome.world.calls).filter(
+            (c) => c.status === 'ok',
+          ).length;
+          expect(outcome.violatedInvariant).toBeUndefined();
+        }),
+        { numRuns, seed },
+      );
+      // The schedules must not be vacuous: all 28 actions ran often, and many requests succeeded.
+      expect([...actionCounts.keys()].sort()).toHaveLength(28);
+      expect(Math.min(...actionCounts.values())).toBeGreaterThan(20);
+      expect(successfulCalls).toBeGreaterThan(1_000);
+    },
+  );
 
   it('keep every invariant over more than 50 slots', { tags: 'full', timeout: 120_000 }, () => {
     let mostSlotsChosen = 0;

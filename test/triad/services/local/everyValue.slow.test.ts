@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import pino from 'pino';
 import { expect, it } from 'vitest';
 import { startControl } from '../../../../src/services/control/control.ts';
@@ -37,11 +37,11 @@ const edgeCases = [
   ...['k'.repeat(keyBytesMax), 'é'.repeat(keyBytesMax / 2), '\0'.repeat(keyBytesMax)],
 ];
 
-function generateItems(): ReadonlyMap<string, string> {
+async function generateItems(): Promise<ReadonlyMap<string, string>> {
   const text = fc
     .string({ unit: 'binary', maxLength: 40 })
     .filter((each) => !/\p{Surrogate}/u.test(each));
-  const sampled = fc.sample(fc.tuple(text, text), { seed, numRuns: 60 });
+  const sampled = await fc.sample(fc.tuple(text, text), { seed, numRuns: 60 });
   const items = new Map(sampled);
   for (const [i, key] of edgeCases.entries())
     items.set(key, edgeCases[(i * 7 + seed) % edgeCases.length]!);
@@ -101,7 +101,7 @@ it(
       startNode({ region, node, folder, logger, fresh });
     const control = await startControl(region, logger);
     const running = new Map<string, NodeProcess>();
-    const items = generateItems();
+    const items = await generateItems();
     try {
       for (const id of ids) running.set(id, await start(id, true));
       const client = connect(region.nodes, groups, { timeoutMs: testTimeoutMs });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { noLeaf, PrefixTree } from '../../../../src/services/metadata/prefixTree.ts';
 
@@ -8,8 +8,8 @@ const stepArbitrary = fc.oneof(
   fc.record({ delete: keyArbitrary }),
 );
 
-it('a prefix tree agrees with a sorted list on exact, floor, ceiling and range lookups', () => {
-  fc.assert(
+it('a prefix tree agrees with a sorted list on exact, floor, ceiling and range lookups', async () => {
+  await fc.assert(
     fc.property(
       fc.array(stepArbitrary, { maxLength: 200 }),
       fc.array(keyArbitrary, { minLength: 2 }),

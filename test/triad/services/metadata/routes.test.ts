@@ -2,7 +2,7 @@
  * Tests the metadata service's route table, which maps each table's key ranges to a group and its
  * leader. The reference model is `hear` from src/protocol/routing.ts, which applies one update.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { hear } from '../../../../src/protocol/routing.ts';
 import { ownerOf, split } from '../../../../src/protocol/split.ts';
@@ -56,8 +56,8 @@ const updatesArbitrary = fc
 it(
   'the route table agrees with the spec on the owner of each key hash, and has a digest independent of order',
   { tags: 'slow' },
-  () => {
-    fc.assert(
+  async () => {
+    await fc.assert(
       fc.property(updatesArbitrary, ([allUpdates, shuffledSubset]) => {
         const [outOfOrder, inOrder] = [new Routes(), new Routes()];
         const model = new Map<string, Owners>(tables.map((table) => [table, []]));

@@ -2,7 +2,7 @@
  * Tests paged range reads of a group's items: what a page contains, and how much is read to build
  * it. A page's `isCut` means that a limit ended it before the end of the range.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { keyHashOfRange, RangeReader } from '../../../../src/services/node/serving/rangeReader.ts';
 import { readPage } from '../../../../src/services/requests/itemRequests.ts';
@@ -49,7 +49,7 @@ it('merges uncommitted writes over stored items, for any key range', async () =>
   });
   const steps = fc.array(stepArbitrary, { maxLength: 40, size: 'max' });
   const bounds = fc.tuple(keyIn(table), keyIn(table)).map((pair) => pair.toSorted());
-  const matchesModel = fc.asyncProperty(
+  const matchesModel = fc.property(
     steps,
     bounds,
     overrides,

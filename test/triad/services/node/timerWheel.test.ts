@@ -1,5 +1,5 @@
 /** An idle group is not ticked until its deadline, or until an event wakes it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { TimerWheel } from '../../../../src/services/node/hosting/timerWheel.ts';
 import { forAll } from '../../../forAll.ts';

@@ -3,7 +3,7 @@
  * with a node's data. The last argument of `buildHandshakeInfo` is the history ID, which tells
  * apart two regions with the same name.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   findLegacyConfigMismatch,

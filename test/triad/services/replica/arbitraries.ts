@@ -3,7 +3,7 @@
  * of each message and its fields is documented in src/services/replica/messageCodec.ts, and that of
  * each request at the `Request` type.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Ballot } from '../../../../src/protocol/replication/ballot.ts';
 import { noop } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';

@@ -1,5 +1,5 @@
 /** Messages and requests decode to exactly what was encoded, and invalid bytes are rejected. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readHello, writeHello } from '../../../../src/services/requests/hello.ts';
 import { readMessage, writeMessage } from '../../../../src/services/replica/messageCodec.ts';
@@ -70,8 +70,8 @@ describe('codecs', () => {
     },
   );
 
-  it.each(Object.entries(readers))('reject random bytes cleanly: %s', (_, read) => {
-    fc.assert(
+  it.each(Object.entries(readers))('reject random bytes cleanly: %s', async (_, read) => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (randomBytes) => {
         readAll(randomBytes, read);
         readAll(randomBytes, () => readHello(randomBytes));

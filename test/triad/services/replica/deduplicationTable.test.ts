@@ -3,7 +3,7 @@
  * have evicted. A table's `forgotten` is the last evicted slot, and `tokensThrough(slot)` lists its
  * tokens up to a slot. `trackLog` takes the replica's log and its commit index.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import type { State } from '../../../../src/protocol/membership/state.ts';
 import { CommandLog } from '../../../../src/protocol/replication/commandLog.ts';

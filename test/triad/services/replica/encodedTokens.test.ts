@@ -2,7 +2,7 @@
  * Encoding idempotency tokens incrementally, page by page, yields the same bytes as encoding them
  * all at once. `tokensThrough(slot)` lists a table's tokens up to a slot.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CommandLog } from '../../../../src/protocol/replication/commandLog.ts';
 import {

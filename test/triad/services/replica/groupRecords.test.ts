@@ -2,7 +2,7 @@
  * Replaying a group's log records reproduces its image (the durable state of a replica: its ballots
  * and its log), after any sequence of protocol changes.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareBallots, noBallot } from '../../../../src/protocol/replication/ballot.ts';
 import { CommandLog, noop } from '../../../../src/protocol/replication/commandLog.ts';

@@ -4,7 +4,7 @@
  * idempotency tokens. In the records, `base` is the last truncated slot and `kept` is the durable
  * commit index.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareBallots, noBallot } from '../../../../src/protocol/replication/ballot.ts';
 import { CommandLog, noop } from '../../../../src/protocol/replication/commandLog.ts';

@@ -3,7 +3,7 @@
  * entries are batched. The result of a checksum request is `read` if it was computed, `passed` if
  * the replica is already beyond the slot, and `dropped` if the request was cancelled or replaced.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
 import { ChecksumMarker } from '../../../../src/services/replica/checksumMarker.ts';

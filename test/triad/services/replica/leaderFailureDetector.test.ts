@@ -3,7 +3,7 @@
  * leader's heartbeats sends its peers a numbered question: do they still hear the leader?
  * `holdBackMs` is the extra delay before a replica with a slow disk campaigns.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Answer, Question } from '../../../../src/services/replica/messageCodec.ts';
 import { LeaderFailureDetector } from '../../../../src/services/replica/leaderFailureDetector.ts';

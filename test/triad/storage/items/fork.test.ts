@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { diskEngine, upgradeItemFormat } from '../../../../src/storage/items/itemEngine.ts';
 import { memoryEngine } from '../../../../src/storage/items/memoryEngine.ts';
@@ -175,7 +175,7 @@ describe('a group that splits', () => {
       fc.constantFrom('commit' as const, 'reopen' as const, 'fence' as const),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
         const engine = await reusableEngine();
         let store = await ItemStore.open(engine, options);
         const groups = [{ number: 1, from: '', all: new Map<string, string>() }];

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { writePrefix } from '../../../../src/storage/fileFormat.ts';
 import { groupKey, itemKey } from '../../../../src/storage/items/itemCodec.ts';
@@ -131,51 +131,45 @@ for (const [name, createEngine] of Object.entries(engines)) {
       const store = await ItemStore.open(await createEngine(), options);
       let group = 0;
       await fc.assert(
-        fc.asyncProperty(
-          steps,
-          key,
-          key,
-          fc.boolean(),
-          async (sampledSteps, from, until, reverse) => {
-            group += 1;
-            const expected = new Map<string, string>();
-            for (const step of sampledSteps) {
-              if (step === 'commit') void store.commit();
-              else {
-                const slot = store.applied(group) + 1;
-                const list = step.map(([k, v]) => ({ key: k, value: v ?? undefined }));
-                store.apply(group, { first: slot, last: slot, writes: list });
-                for (const { key: k, value } of list) {
-                  const hex = Buffer.from(k).toString('hex');
-                  if (value === undefined) expected.delete(hex);
-                  else expected.set(hex, Buffer.from(value).toString('hex'));
-                }
+        fc.property(steps, key, key, fc.boolean(), async (sampledSteps, from, until, reverse) => {
+          group += 1;
+          const expected = new Map<string, string>();
+          for (const step of sampledSteps) {
+            if (step === 'commit') void store.commit();
+            else {
+              const slot = store.applied(group) + 1;
+              const list = step.map(([k, v]) => ({ key: k, value: v ?? undefined }));
+              store.apply(group, { first: slot, last: slot, writes: list });
+              for (const { key: k, value } of list) {
+                const hex = Buffer.from(k).toString('hex');
+                if (value === undefined) expected.delete(hex);
+                else expected.set(hex, Buffer.from(value).toString('hex'));
               }
             }
-            const snapshot = store.snapshot(group);
-            store.apply(group, {
-              first: snapshot.slot + 1,
-              last: snapshot.slot + 1,
-              writes: [write('late', 'x')],
-            });
-            await store.commit();
-            const found: [string, string][] = [];
-            for await (const item of snapshot.items({ from, until, reverse })) {
-              found.push([
-                Buffer.from(item.key).toString('hex'),
-                Buffer.from(item.value).toString('hex'),
-              ]);
-            }
-            await snapshot.close();
-            const expectedInRange = [...expected].filter(
-              ([k]) =>
-                Buffer.compare(Buffer.from(k, 'hex'), from) >= 0 &&
-                Buffer.compare(Buffer.from(k, 'hex'), until) < 0,
-            );
-            expectedInRange.sort(([a], [b]) => (a < b ? -1 : 1) * (reverse ? -1 : 1));
-            expect(found).toEqual(expectedInRange);
-          },
-        ),
+          }
+          const snapshot = store.snapshot(group);
+          store.apply(group, {
+            first: snapshot.slot + 1,
+            last: snapshot.slot + 1,
+            writes: [write('late', 'x')],
+          });
+          await store.commit();
+          const found: [string, string][] = [];
+          for await (const item of snapshot.items({ from, until, reverse })) {
+            found.push([
+              Buffer.from(item.key).toString('hex'),
+              Buffer.from(item.value).toString('hex'),
+            ]);
+          }
+          await snapshot.close();
+          const expectedInRange = [...expected].filter(
+            ([k]) =>
+              Buffer.compare(Buffer.from(k, 'hex'), from) >= 0 &&
+              Buffer.compare(Buffer.from(k, 'hex'), until) < 0,
+          );
+          expectedInRange.sort(([a], [b]) => (a < b ? -1 : 1) * (reverse ? -1 : 1));
+          expect(found).toEqual(expectedInRange);
+        }),
         { numRuns: 60 },
       );
       await store.close();

@@ -4,7 +4,7 @@
  * there are too many combinations, they are sampled. A failure message gives the workload, the
  * operation and the combination. `checkRecovery` checks the invariants in each state.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LogFile } from '../../../../src/storage/log/logFile.ts';
 import { SimulatedDisk } from '../../../simulation/disk.ts';
 import { groups, options, RecoveredEntries, runWorkload } from './logModel.ts';
@@ -19,14 +19,13 @@ const bitsOf = (mask: number, bits: number): boolean[] =>
   Array.from({ length: bits }, (_, bit) => ((mask >> bit) & 1) === 1);
 
 /** Returns patterns that say which unsynced changes survive: all of them if few, else a sample. */
-function survivalPatterns(changeCount: number): boolean[][] {
+async function survivalPatterns(changeCount: number): Promise<boolean[][]> {
   if (changeCount <= exhaustiveBits) {
     return Array.from({ length: 2 ** changeCount }, (_, mask) => bitsOf(mask, changeCount));
   }
-  return fc.sample(
-    fc.array(fc.boolean(), { minLength: changeCount, maxLength: changeCount }),
-    sampleCount,
-  );
+  return fc.sample(fc.array(fc.boolean(), { minLength: changeCount, maxLength: changeCount }), {
+    numRuns: sampleCount,
+  });
 }
 
 export interface RecoveryVerdict {
@@ -97,12 +96,12 @@ export async function enumerateStates(
   const make = setup.make ?? (() => new SimulatedDisk());
   const counts = { up: 0, quarantined: 0 };
   while (counts.up + counts.quarantined < statesMin) {
-    const [workload = []] = fc.sample(setup.workloads, 1);
+    const [workload = []] = await fc.sample(setup.workloads, { numRuns: 1 });
     // A first run without a crash counts the disk operations.
     const { operations } = await runWorkload(make(), workload, -1);
     for (let stopBefore = 0; stopBefore <= operations; stopBefore += 1) {
       const outcome = await runWorkload(make(), workload, stopBefore);
-      for (const survives of survivalPatterns(outcome.disk.pendingChangeCount)) {
+      for (const survives of await survivalPatterns(outcome.disk.pendingChangeCount)) {
         let index = 0;
         const disk = outcome.disk.afterCrash(() => survives[index++] === true);
         const { isQuarantined, fault } = await checkRecovery(disk, outcome);

@@ -10,7 +10,7 @@
  *
  * With BISIM_LONG=1, each kind of fault is applied to 100,000 writes.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { LogUnreadable } from '../../../../src/storage/log/log.ts';
 import { LogFile } from '../../../../src/storage/log/logFile.ts';
@@ -114,7 +114,7 @@ it.each(Object.entries(writeFaults))(
     const random = new SeededRandom(seed);
     let [writes, detectedCount] = [0, 0];
     while (writes < writesMin) {
-      const [sampled = []] = fc.sample(workloads, { seed: random.next(), numRuns: 1 });
+      const [sampled = []] = await fc.sample(workloads, { seed: random.next(), numRuns: 1 });
       const workload = sampled.filter((action) => action !== 'crash');
       const disk = new WriteRecordingDisk();
       const { submitted } = await runWorkload(disk, workload, -1);

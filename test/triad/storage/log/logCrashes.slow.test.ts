@@ -3,7 +3,7 @@
  * control, the enumeration must also catch disks that skip fsyncs. The last argument of
  * `runWorkload` is the disk operation before which it crashes, or -1 for none.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LogFile } from '../../../../src/storage/log/logFile.ts';
 import { SimulatedDisk } from '../../../simulation/disk.ts';
@@ -56,7 +56,7 @@ describe('a machine crash', () => {
     const { operations } = await runWorkload(new SimulatedDisk(), fixedWorkload, -1);
     for (let stopBefore = 0; stopBefore <= operations; stopBefore += 5) {
       const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, stopBefore);
-      const survives = fc.sample(fc.boolean(), outcome.disk.pendingChangeCount);
+      const survives = await fc.sample(fc.boolean(), { numRuns: outcome.disk.pendingChangeCount });
       for (let secondStopBefore = 0; ; secondStopBefore += 1) {
         let index = 0;
         const disk = outcome.disk.afterCrash(() => survives[index++] === true);

@@ -2,7 +2,7 @@
  * A reference model for the log tests: groups with consecutively numbered entries, and workloads
  * that write them. An image covers its group up to a slot, and replaces all earlier entries.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { GroupRetention, LogEntry } from '../../../../src/storage/log/log.ts';
 import { LogFile } from '../../../../src/storage/log/logFile.ts';
 import { checksum } from '../../../../src/storage/log/record.ts';

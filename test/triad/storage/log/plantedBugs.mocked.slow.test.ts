@@ -1,7 +1,7 @@
 /**
  * Plants bugs in the log, to check that enumerating crash states or bit flips detects each of them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { ScanCursor, ScannedRecord } from '../../../../src/storage/log/segment.ts';
 import { SimulatedDisk } from '../../../simulation/disk.ts';

@@ -3,7 +3,7 @@
  * store plus the log entries after its last applied slot must contain every acknowledged write.
  * Rebuilding from the archive alone must give the same items.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Archive } from '../../../../src/storage/archive/archive.ts';
 import type { ArchivedEntry } from '../../../../src/storage/archive/archiveSegment.ts';
@@ -121,7 +121,7 @@ describe('a node that crashes', () => {
   it('keeps every acknowledged write in its items and log, and the archive rebuilds the same items', async () => {
     let archivedSlots = 0;
     await fc.assert(
-      fc.asyncProperty(steps, async (sampledSteps) => {
+      fc.property(steps, async (sampledSteps) => {
         const node = new Node(await memoryEngine());
         await node.start();
         const expected = await ItemStore.open(await memoryEngine(), storeOptions);

@@ -2,7 +2,7 @@
  * Tests the two parsers behind `bisim replay --exec`: one splits the adapter program's command
  * line, and the other converts the plain JSON states that the adapter returns to TLA+ values.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { commandWords } from '../../../../../conformance/checks/replay/adapter/commandWords.ts';
 import { ReplyDecoder } from '../../../../../conformance/checks/replay/adapter/replyDecoder.ts';
@@ -64,7 +64,7 @@ describe('the JSON of a state', () => {
     expect(decodeReply(['<<1>>'], [2 ** 53])).toContain('x[0] is 9007199254740992');
   });
 
-  it('is always either decoded or rejected, and never causes an exception', () => {
+  it('is always either decoded or rejected, and never causes an exception', async () => {
     const sampleValues = ['{[a |-> r1]}', '(0 :> <<>>)', '<<1, {2}>>'];
     const tagged = fc.dictionary(
       fc.constantFrom('#set', '#map', '#tup', '__proto__'),
@@ -72,7 +72,7 @@ describe('the JSON of a state', () => {
     );
     const hasResult = (json: unknown): boolean =>
       typeof decodeReply(sampleValues, json) === 'string';
-    fc.assert(fc.property(fc.oneof(fc.jsonValue(), tagged), hasResult), runOptions);
+    await fc.assert(fc.property(fc.oneof(fc.jsonValue(), tagged), hasResult), runOptions);
   });
 });
 
@@ -87,10 +87,10 @@ describe('the words of a command line', () => {
     (command) => expect(() => commandWords(command)).toThrow(UsageError),
   );
 
-  it("round-trip through Bisim's shell quoting", () => {
+  it("round-trip through Bisim's shell quoting", async () => {
     const expectRoundTrip = (words: string[]): void => {
       expect(commandWords(['go', ...words.map(shellWord)].join(' '))).toEqual(['go', ...words]);
     };
-    fc.assert(fc.property(fc.array(fc.string()), expectRoundTrip), runOptions);
+    await fc.assert(fc.property(fc.array(fc.string()), expectRoundTrip), runOptions);
   });
 });

@@ -1,6 +1,6 @@
 /** Tests that `schema` and background work can read the database in the server's URL, and no more. */
 import { execFileSync, execSync, spawnSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import pg from 'pg';
 import postgres from 'postgres';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -35,7 +35,7 @@ describe('WireSession', () => {
     return Buffer.concat(parts.map((part) => (part as { bytes: Buffer }).bytes));
   };
 
-  it('removes only its own confirmations, however the replies are divided', () => {
+  it('removes only its own confirmations, however the replies are divided', async () => {
     const set = message('C', 'SET\0');
     const rows = Buffer.concat([
       message('T', 'x'),
@@ -43,7 +43,7 @@ describe('WireSession', () => {
       message('C', 'SELECT 1\0'),
       message('Z', 'I'),
     ]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat(90)), (cuts) => {
         const session = new WireSession(false);
         const [query] = new ClientMessages(true).read(message('Q', 'SET a.b = 1; SELECT 1\0'));
@@ -55,8 +55,8 @@ describe('WireSession', () => {
     );
   });
 
-  it('passes on any bytes, apart from an unfinished header', () => {
-    fc.assert(
+  it('passes on any bytes, apart from an unfinished header', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ size: 'medium' }), fc.array(fc.nat(100)), (noise, cuts) => {
         const bytes = Buffer.concat([message('Z', 'I'), noise]);
         const received = receiveInParts(new WireSession(false), bytes, cuts);
@@ -66,10 +66,10 @@ describe('WireSession', () => {
   });
 });
 
-it('finds the programs of a line of the shell, whatever its strings hold', () => {
+it('finds the programs of a line of the shell, whatever its strings hold', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a |;&"\\#<\n') });
   const separator = fc.constantFrom('|', ' && ', ';', '\n', ' 2>&1 || ');
-  fc.assert(
+  await fc.assert(
     fc.property(text, separator, (value, between) => {
       const commands = commandsOf([
         '/bin/sh',

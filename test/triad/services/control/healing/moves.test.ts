@@ -3,7 +3,7 @@
  * numbers of them, and then stop moving. A group's `writes` is its write rate in capacity units per
  * second.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planMoves, movesMax } from '../../../../../src/services/control/healing/moves.ts';
 import type { GroupPlacement } from '../../../../../src/services/control/healing/moves.ts';

@@ -1,5 +1,5 @@
 /** A message that is split into several frames is reassembled completely, or not at all. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   FrameAssembler,
@@ -26,12 +26,12 @@ describe('frame parts', () => {
     }
   });
 
-  it('yield nothing for a message with a missing part, and still yield the next message', () => {
+  it('yield nothing for a message with a missing part, and still yield the next message', async () => {
     const [firstFrames, secondFrames] = [
       splitIntoFrames(filledBuffer(13 << 20, 1)),
       splitIntoFrames(filledBuffer(13 << 20, 2)),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(firstFrames.length - 1), (lostIndex) => {
         const assembler = new FrameAssembler();
         const deliveredFrames = [

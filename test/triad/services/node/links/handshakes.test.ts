@@ -7,7 +7,7 @@
  * node "pins" a format by recording it on disk, after which no version that cannot read that format
  * may run on the node.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Handshakes } from '../../../../../src/services/node/links/handshakes.ts';
 import { NodeIdentity } from '../../../../../src/services/node/disk/nodeIdentity.ts';

@@ -2,7 +2,7 @@
  * Tests the encoding of lease rounds. A round is a batch of lease renewals, or of grants, for many
  * groups. It must decode unchanged, and its list of groups is sent only when that list has changed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Ballot } from '../../../../../src/protocol/replication/ballot.ts';
 import {

@@ -3,7 +3,7 @@
  * whichever messages are lost. In a chunk, `copy` identifies the transfer, `base` is the slot after
  * which the receiver's log continues, and `from` is the sender's epoch.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { SnapshotReceiver } from '../../../../../src/services/replica/copying/snapshotReceiver.ts';
 import type { ReceivedSnapshot } from '../../../../../src/services/replica/copying/snapshotReceiver.ts';

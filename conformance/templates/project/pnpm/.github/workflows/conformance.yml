@@ -8,12 +8,12 @@ jobs:
       - run: npm install --global pnpm@latest
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
           cache: pnpm
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 21
+          java-version: 25
       - uses: actions/cache@v5
         with:
           path: .bisim-cache

@@ -1,6 +1,6 @@
 // Prints whether each entry point passes each of the given projects.
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { replayBinding, replayGraph, stateGraph } from 'bisim';
@@ -12,7 +12,8 @@ conformanceSuite('./binding.js');
 `;
 for (const project of projects) writeFileSync(`${project}/suite.test.js`, suite);
 const vitest = ['../node_modules/vitest/vitest.mjs', 'run', '--reporter=json', '--maxWorkers=1'];
-const { testResults } = JSON.parse(spawnSync('node', vitest).stdout);
+spawnSync('node', [...vitest, '--outputFile=tests.json']);
+const { testResults } = JSON.parse(readFileSync('tests.json', 'utf8'));
 
 const exitOf = (cwd, ...args) => spawnSync('bisim', args, { cwd }).status;
 
