@@ -90,7 +90,7 @@ const files = {
  * TLC.
  */
 const endlessJava = `#!/usr/bin/env node
-if (process.argv.includes('-version')) console.error('openjdk version "17.0.9" 2023-10-17');
+if (process.argv.includes('-version')) console.error('openjdk version "25.0.1" 2025-10-21');
 else setInterval(() => {}, 1_000_000);
 `;
 

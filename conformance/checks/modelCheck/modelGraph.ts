@@ -68,6 +68,7 @@ import { modelProblem } from './modelProblem.ts';
 import { modelWarningText } from '../../results/model/modelWarning.ts';
 import { originOf } from '../../results/failureOrigin.ts';
 import { cfgArguments, writtenModel } from '../../project/config/flagModel/store.ts';
+import { javaMajorMin } from '../../base/installation/javaMajorMin.ts';
 
 /** A model's actions and constants, as plain data. */
 export interface ModelFacts {
@@ -318,8 +319,7 @@ function secondOpinionWarnings({ search, secondOpinion, findings }: ModelResult)
 }
 
 export function noJavaError({ name }: SpecFiles, reason: string | undefined): EnvironmentError {
-  const advice =
-    'Install Java 11 or newer (bisim doctor), or record the graph where there is Java.';
+  const advice = `Install Java ${javaMajorMin} or newer (bisim doctor), or record the graph where there is Java.`;
   return new EnvironmentError('no-java', `${name}: ${reason}`, advice);
 }
 

@@ -18,6 +18,7 @@ import { unchangedGapName } from '../../base/verdict/conclude.ts';
 import { gap, mergeFindings, type Findings, type Gap } from '../../base/verdict/findings.ts';
 import type { ModelCheck } from '../../results/verify/verifyRun.ts';
 import { portablePath } from '../../base/io/portablePath.ts';
+import { javaMajorMin } from '../../base/installation/javaMajorMin.ts';
 
 interface Run {
   readonly project: Project;
@@ -184,7 +185,9 @@ export function skipGaps(
   omitted: readonly OmittedTier[],
   lacksJava = false,
 ): Gap[] {
-  const advice = lacksJava && { next: 'Install Java 11 or newer, and put it on the PATH.' };
+  const advice = lacksJava && {
+    next: `Install Java ${javaMajorMin} or newer, and put it on the PATH.`,
+  };
   const unselected = groupedBy(
     skipped.filter(({ cause }) => cause !== undefined && cause !== 'tier'),
     ({ reason }) => reason,

@@ -42,6 +42,7 @@ import {
 import { plainError } from '../../results/problem.ts';
 import { quoting } from '../../results/problem.ts';
 import { mutantName, mutantSentence } from '../../results/verify/labels.ts';
+import { javaMajorMin } from '../../base/installation/javaMajorMin.ts';
 
 export interface Run extends Checks {
   readonly project: Project;
@@ -343,7 +344,7 @@ function nothingRanFindings(checks: readonly Check[]): Part[] {
   const problem = plainError(
     'environment',
     'nothing was verified: there is no Java, and no recorded graph fits the specs',
-    'Install Java 11 or newer, or take specs/**/recorded/ from a machine that has it (bisim verify --record).',
+    `Install Java ${javaMajorMin} or newer, or take specs/**/recorded/ from a machine that has it (bisim verify --record).`,
   );
   return [{ ...noFindings, errors: ['environment'], problem: { problem } }];
 }

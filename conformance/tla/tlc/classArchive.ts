@@ -15,10 +15,6 @@ import type { Java } from './java.ts';
 import { launcherJar } from './launcher.ts';
 
 /**
- * Java can write dynamic archives since version 13, but with every garbage collector only since 17.
- */
-const archiveJavaMajorMin = 17;
-/**
  * Java rejects an archive if the modification time of a jar has changed, so the launcher jar is
  * always written with this time.
  */
@@ -140,7 +136,6 @@ export async function classArchive(options: {
   write: boolean;
   environment?: NodeJS.ProcessEnv;
 }): Promise<ClassArchive> {
-  if (options.java.major < archiveJavaMajorMin) return noArchive;
   const cachedPath = await archivePath(
     options.jar,
     options.java,
@@ -148,6 +143,7 @@ export async function classArchive(options: {
   );
   // Java would read such a path as a list of archives.
   if (cachedPath.includes(delimiter)) return noArchive;
+  // Java would report on stdout that the run's --add-opens differs from that of its base archive.
   const quietFlag = '-Xlog:disable';
   if (await isIntact(cachedPath)) {
     return {

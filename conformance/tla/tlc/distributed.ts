@@ -94,10 +94,9 @@ const shortSearchSeconds = 120;
 /**
  * The server reads a worker's batch of states without a lock, and that is null once the queue is
  * empty. It therefore fails if a worker joins, or progress is reported, just as the search ends.
- * Before Java 14, the exception has no message.
  */
 const hasFailedAtEnd = ({ verdict, message = '' }: TlcResult): boolean =>
-  verdict === 'error' && /"this\.states" is null|NullPointerException\s*$/.test(message);
+  verdict === 'error' && message.includes('"this.states" is null');
 
 /** What happened to the local workers of one search. */
 interface WorkerHistory {

@@ -14,7 +14,7 @@ import { pipeline } from 'node:stream/promises';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
 import { withoutLogin } from './withoutLogin.ts';
 
-/** The largest download is a JRE, of about 50 MB. */
+/** The largest download is a JRE, of about 60 MB. */
 export const downloadBytesMax = 64 * 1024 * 1024;
 const redirectsMax = 5;
 const connectTimeoutMs = 10_000;

@@ -8,19 +8,18 @@ import { execFile } from 'node:child_process';
 import { access, constants, readFile, realpath, stat } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { EnvironmentError } from '../../base/errors/environmentError.ts';
+import { javaMajorMin } from '../../base/installation/javaMajorMin.ts';
 import { terminationSignal } from '../../base/io/signals.ts';
 import { findCachedJre } from './jre/cachedJre.ts';
 import { jrePin, type JrePin } from './jre/jrePin.ts';
 
 export interface Java {
   readonly path: string;
-  /** As Java prints it, for instance "17.0.15". */
+  /** As Java prints it, for instance "25.0.3". */
   readonly version: string;
   readonly major: number;
 }
 
-/** TLC 1.7.4 is compiled for Java 8, but only 11 and later are tested. */
-export const javaMajorMin = 11;
 const versionTimeoutMs = 30_000;
 
 const installJavaHint =
@@ -54,7 +53,7 @@ async function* candidates(environment: NodeJS.ProcessEnv): AsyncGenerator<strin
   if (cached !== undefined) yield cached;
 }
 
-/** Parses versions such as `openjdk version "17.0.15" 2025-04-15`, "1.8.0_392" and "21-ea". */
+/** Parses versions such as `openjdk version "25.0.3" 2026-04-21`, "1.8.0_392" and "26-ea". */
 export function readJavaVersion(text: string): { version: string; major: number } | undefined {
   const version = /version "([^"]+)"/.exec(text)?.[1];
   if (version === undefined) return undefined;

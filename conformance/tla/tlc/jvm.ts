@@ -25,11 +25,12 @@ export interface JvmRun {
 
 /**
  * Flags that make a run independent of the machine's locale and network. TLC formats its counts according to the
- * locale, and Java 19 and later choose their own encoding for stdout.
+ * locale, and Java takes the encodings of stdout and stderr from it.
  */
 export const localeFlags: readonly string[] = [
   '-Dfile.encoding=UTF-8',
   '-Dstdout.encoding=UTF-8',
+  '-Dstderr.encoding=UTF-8',
   '-Duser.language=en',
   '-Duser.country=US',
   // TLC 1.8 looks this host up at every start, and sends statistics to it if it exists. Java rejects

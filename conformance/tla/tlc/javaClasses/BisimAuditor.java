@@ -78,30 +78,22 @@ public class BisimAuditor {
     Map<String, List<Action>> byDisjunct = new LinkedHashMap<>();
     for (Action action : tool.getActions()) {
       String disjunct = action.getName() + " " + action.pred.getLocation();
-      byDisjunct.putIfAbsent(disjunct, new ArrayList<>());
-      byDisjunct.get(disjunct).add(action);
+      byDisjunct.computeIfAbsent(disjunct, _ -> new ArrayList<>()).add(action);
     }
     actions = new ArrayList<>(byDisjunct.values());
     for (int i = 0; i < actions.size(); i++) untakenActions.add(i);
   }
 
   private Object answer(BisimRequest request) {
-    switch (request.command) {
-      case "addInitial":
-        return addInitial(request.readStates());
-      case "checkInitial":
-        return checkInitial();
-      case "checkExpansions":
-        return checkExpansions(request);
-      case "untakenActions":
-        return untakenActions;
-      case "tryActions":
-        return tryActions(request);
-      case "measure":
-        return measure(request.readInteger(), request.readStates());
-      default:
-        throw new IllegalArgumentException(request.command);
-    }
+    return switch (request.command) {
+      case "addInitial" -> addInitial(request.readStates());
+      case "checkInitial" -> checkInitial();
+      case "checkExpansions" -> checkExpansions(request);
+      case "untakenActions" -> untakenActions;
+      case "tryActions" -> tryActions(request);
+      case "measure" -> measure(request.readInteger(), request.readStates());
+      default -> throw new IllegalArgumentException(request.command);
+    };
   }
 
   private int addInitial(List<TLCState> states) {
@@ -167,7 +159,7 @@ public class BisimAuditor {
         requireComplete(next);
         if (!tool.isInModel(next) || !tool.isInActions(state, next)) checkInvariants(next);
         else if (!unconfirmed.remove(fingerprint(next)) && !hasEquivalent(storedViews, next)) {
-          UniqueString name = actions.get(action).get(0).getName();
+          UniqueString name = actions.get(action).getFirst().getName();
           throw new Difference("TLC finds a step of " + name + " that the engine lacks");
         }
         check(tool.getImpliedActions(), tool.getImpliedActNames(), state, next);

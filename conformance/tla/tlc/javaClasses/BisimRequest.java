@@ -85,20 +85,14 @@ class BisimRequest {
   }
 
   private Value readNumberedValue(int tag) {
-    switch (tag) {
-      case STRING:
-        return new StringValue(readText());
-      case MODEL_VALUE:
-        return ModelValue.make(readText());
-      case SET:
-        return new SetEnumValue(readValues(), false);
-      case TUPLE:
-        return new TupleValue(readValues());
-      case FUNCTION:
-        return function(readValues(), readValues());
-      default:
-        throw new IllegalArgumentException("a value with the tag " + tag);
-    }
+    return switch (tag) {
+      case STRING -> new StringValue(readText());
+      case MODEL_VALUE -> ModelValue.make(readText());
+      case SET -> new SetEnumValue(readValues(), false);
+      case TUPLE -> new TupleValue(readValues());
+      case FUNCTION -> function(readValues(), readValues());
+      default -> throw new IllegalArgumentException("a value with the tag " + tag);
+    };
   }
 
   private Value[] readValues() {
@@ -110,8 +104,8 @@ class BisimRequest {
   private static Value function(Value[] keys, Value[] values) {
     UniqueString[] fields = new UniqueString[keys.length];
     for (int i = 0; i < keys.length; i++) {
-      if (!(keys[i] instanceof StringValue)) return new FcnRcdValue(keys, values, false);
-      fields[i] = ((StringValue) keys[i]).getVal();
+      if (!(keys[i] instanceof StringValue key)) return new FcnRcdValue(keys, values, false);
+      fields[i] = key.getVal();
     }
     return new RecordValue(fields, values, false);
   }

@@ -73,7 +73,7 @@ async function downloadAndExtract(
   if (!isTrustedFile(await stat(folder)))
     throw new Error(`other users could change ${folder}; point BISIM_CACHE elsewhere`);
   onNotice(
-    `No usable Java was found. Downloading the Temurin JRE ${jreVersion} (about 50 MB) to ${folder}. Set BISIM_JRE=off to decline.`,
+    `No usable Java was found. Downloading the Temurin JRE ${jreVersion} (about 60 MB) to ${folder}. Set BISIM_JRE=off to decline.`,
   );
   const onProgress = progressReporter(onNotice);
   const archive = await download({ url, sha256, signal, idleTimeoutMs, onProgress });

@@ -7,18 +7,18 @@
 import { readFileSync } from 'node:fs';
 import { cacheFolder } from '../../../base/cache/cacheFolder.ts';
 
-export const jreVersion = '21.0.10+7';
-const releaseBaseUrl = 'https://github.com/adoptium/temurin21-binaries/releases/download';
+export const jreVersion = '25.0.5.1+2';
+const releaseBaseUrl = 'https://github.com/adoptium/temurin25-binaries/releases/download';
 
+/** This release has no build for Windows on arm64. */
 const sha256ByBuild: Readonly<Record<string, string>> = {
-  x64_linux: '991be6ac6725e76109ecbd131d658f992dcbeacba3a8b4b6650302c8012b52fb',
-  aarch64_linux: '3ca84da7c4f57eee8d7e7f0645dc904a3a06456d32b37a4dd57a5e7527245250',
-  'x64_alpine-linux': '4f6200277644afe6ad49218ae1dd45ab3d0d0b2ac4109163604e36156a93a306',
-  'aarch64_alpine-linux': 'd1cd7b33dcd81293b0b705f4d0e79adce092786be31736a63abe6a4b31841ae5',
-  x64_mac: '008d2bb904c0e07500b92bf4b0f8d434d694b13d5189f06358a52d46b1351f37',
-  aarch64_mac: 'c3be8c87f1a5cdc727903546eb810e112f94cd7222dac6a9d3f3146ee932008d',
-  x64_windows: 'a6ac6789e51a2c245f41430c42e72b39ec706a449812fc5e4cbfc55ceed1e5ae',
-  aarch64_windows: 'b32a02d2fc8b41c38faf937599e5841f702000ef1ab39a8ddb22d1c5a1d32740',
+  x64_linux: '2edef9e4f81ec5ee426d023336d4cfbd7b4644e99884e7a73a6a867b70b17acf',
+  aarch64_linux: 'c6161dcfb365024fbfbcda265343d562d6f821c78dd8e7aeaeaf294893f6ff8b',
+  'x64_alpine-linux': 'b3d29ef8453da5e29c86b1ae08d8ed2a02597782b4ab5637e87f87b6bcc4cba9',
+  'aarch64_alpine-linux': '2d50e05c4120fb1f35ced1a3cc53aa83040e5732c4e5955461cf2749db69cc2f',
+  x64_mac: 'fac7e81bba96b45cfc3381dbc8bbca6ffd129e3e30aed70493245b61dde7d639',
+  aarch64_mac: '70adbb3ce5cf924c8b60dd84272fdd5fba6d021014aa0c1f5cf66a198bd270c5',
+  x64_windows: '3260a1b9899f30ac80d737daafc053042c525249f52d066101fbf81d78d73f25',
 };
 
 /** Temurin's names for processors and systems, where they differ from Node's. */
@@ -60,7 +60,7 @@ export function jrePin(
   if (sha256 === undefined) return undefined;
   const base = environment['BISIM_JRE_RELEASES'] || releaseBaseUrl;
   const extension = system === 'win32' ? 'zip' : 'tar.gz';
-  const file = `OpenJDK21U-jre_${build}_hotspot_${jreVersion.replace('+', '_')}.${extension}`;
+  const file = `OpenJDK25U-jre_${build}_hotspot_${jreVersion.replace('+', '_')}.${extension}`;
   return {
     url: `${base}/jdk-${encodeURIComponent(jreVersion)}/${file}`,
     sha256,

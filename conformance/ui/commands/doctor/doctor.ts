@@ -21,12 +21,13 @@ import type { SpecSource } from '../../../tla/spec/loadSpec.ts';
 import { readSpec } from '../../../tla/spec/declarations.ts';
 import { getJar } from '../../../tla/tlc/jar.ts';
 import { queryJarVersion } from '../../../tla/tlc/jarVersion.ts';
-import { findJava, getJava, javaMajorMin } from '../../../tla/tlc/java.ts';
+import { findJava, getJava } from '../../../tla/tlc/java.ts';
 import { keepParser } from '../../../tla/tlc/resident/residentParser.ts';
 import { staleTypes } from '../../../checks/types/staleTypes.ts';
 import { quoting, type Problem } from '../../../results/problem.ts';
 import { neededCommunityModules } from '../../../tla/tlc/communityNeeds.ts';
 import { communityFolder } from '../../../tla/tlc/communityModules.ts';
+import { javaMajorMin } from '../../../base/installation/javaMajorMin.ts';
 
 type Finding = Readonly<DoctorReport['findings'][number]>;
 type FindingState = Finding['state'];

@@ -44,7 +44,7 @@ case "$*" in *ArchiveClassesAtExit*) echo refused >> '${folder}/log'; exit 1;; e
 exec '${(await findJava()).path}' "$@"`;
     mkdirSync(join(folder, 'bin'));
     writeFileSync(join(folder, 'bin/java'), script, { mode: 0o755 });
-    writeFileSync(join(folder, 'release'), 'JAVA_VERSION="17.0.1"');
+    writeFileSync(join(folder, 'release'), 'JAVA_VERSION="25.0.1"');
     vi.stubEnv('JAVA_HOME', folder);
     expect(await runTlc(model)).toMatchObject({ verdict: 'ok', distinct: 7 });
     expect(readFileSync(join(folder, 'log'), 'utf8')).toBe('refused\n');
@@ -67,7 +67,7 @@ exec '${(await findJava()).path}' "$@"`;
   });
 
   it('serves every link to the same jar and cache, with the same class path', async () => {
-    const java = { path: 'java', version: '17.0.1', major: 17 };
+    const java = { path: 'java', version: '25.0.1', major: 25 };
     const jar = await testJar();
     writeFileSync(join(folder, 'classes.jsa'), 'classes');
     const written = await classArchive({ jar, java, folder, write: true });
@@ -85,7 +85,7 @@ exec '${(await findJava()).path}' "$@"`;
   });
 
   it('is written by one of the runs that start together, and by another if that is killed', async () => {
-    const java = { path: 'java', version: '17.0.1', major: 17 };
+    const java = { path: 'java', version: '25.0.1', major: 25 };
     const options = { jar: await testJar(), java, folder, write: true };
     const archives = await Promise.all(Array.from({ length: 8 }, () => classArchive(options)));
     expect(archives.filter(({ writes }) => writes)).toHaveLength(1);
@@ -94,7 +94,7 @@ exec '${(await findJava()).path}' "$@"`;
   });
 
   it('is used while intact and rewritten once damaged', async () => {
-    const java = { path: 'java', version: '17.0.1', major: 17 };
+    const java = { path: 'java', version: '25.0.1', major: 25 };
     const options = { jar: await testJar(), java, folder, write: true };
     writeFileSync(join(folder, 'classes.jsa'), 'classes');
     const written = await classArchive(options);

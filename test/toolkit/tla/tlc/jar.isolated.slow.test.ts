@@ -183,7 +183,7 @@ describe('getJar', () => {
     const jar = join(folder, 'tla2tools.jar');
     await writeFile(jar, output);
     const java = join(folder, 'java');
-    const version = `echo 'openjdk version "17.0.15"'`;
+    const version = `echo 'openjdk version "25.0.3"'`;
     await writeFile(
       java,
       `#!/bin/sh\ncase "$*" in -version) ${version};; *) echo ran > '${folder}/ran'; /bin/cat '${jar}';; esac\n`,

@@ -27,7 +27,7 @@ describe('findJava', () => {
     ).rejects.toMatchObject({
       name: 'EnvironmentError',
       code: 'no-java',
-      next: expect.stringContaining('Install Java 11'),
+      next: expect.stringContaining('Install Java 25'),
     });
   });
 
@@ -40,27 +40,27 @@ describe('findJava', () => {
   });
 
   it('skips an old Java and a broken one, and finds a usable one', async () => {
-    const old = await fakeJava('old', 'openjdk version "10.0.2"');
+    const old = await fakeJava('old', 'openjdk version "24.0.2"');
     const broken = await fakeJava('mute', 'Segmentation fault');
-    const good = await fakeJava('good', 'openjdk version "21.0.1" 2023-10-17');
+    const good = await fakeJava('good', 'openjdk version "25.0.1" 2025-10-21');
     const java = await findJava({ environment: { PATH: [old, broken, good].join(':') } });
-    expect(java).toEqual({ path: join(good, 'java'), version: '21.0.1', major: 21 });
+    expect(java).toEqual({ path: join(good, 'java'), version: '25.0.1', major: 25 });
   });
 
   it('prefers JAVA_HOME to PATH', async () => {
-    const home = await fakeJava('home', 'openjdk version "17.0.1"');
-    const path = await fakeJava('path', 'openjdk version "21.0.1"');
+    const home = await fakeJava('home', 'openjdk version "25.0.1"');
+    const path = await fakeJava('path', 'openjdk version "26.0.1"');
     const environment = { PATH: path, JAVA_HOME: join(home, '..') };
-    expect((await findJava({ environment })).version).toBe('17.0.1');
+    expect((await findJava({ environment })).version).toBe('25.0.1');
   });
 
   it('reads the version from the release file without starting Java', async () => {
     const bin = await fakeJava('whole', 'Segmentation fault');
     const release =
-      'IMPLEMENTOR="Debian"\nJAVA_RUNTIME_VERSION="17.0.15+6"\nJAVA_VERSION="17.0.15"\n';
+      'IMPLEMENTOR="Debian"\nJAVA_RUNTIME_VERSION="25.0.3+9"\nJAVA_VERSION="25.0.3"\n';
     await writeFile(join(bin, '../release'), release);
     const java = await findJava({ environment: { PATH: bin } });
-    expect(java).toEqual({ path: join(bin, 'java'), version: '17.0.15', major: 17 });
+    expect(java).toEqual({ path: join(bin, 'java'), version: '25.0.3', major: 25 });
   });
 
   it('reports a Java that does not print its version', async () => {
@@ -73,6 +73,7 @@ describe('findJava', () => {
 
   it.each([
     ['openjdk version "17.0.15" 2025-04-15', 17],
+    ['openjdk version "25.0.5.1" 2026-11-17 LTS', 25],
     ['java version "1.8.0_392"', 8],
     ['openjdk version "21-ea" 2023-09-19', 21],
     ['openjdk version "11.0.22+7" 2024', 11],

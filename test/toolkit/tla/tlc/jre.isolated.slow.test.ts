@@ -31,14 +31,14 @@ afterEach(() => {
 
 const at = (name: string): string => join(folder, name);
 const cached = (): string[] => fs.readdirSync(at('cache'));
-const advice = { code: 'no-java', next: expect.stringContaining('Install Java 11') };
+const advice = { code: 'no-java', next: expect.stringContaining('Install Java 25') };
 
 function write(name: string, text: string): void {
   fs.mkdirSync(dirname(at(name)), { recursive: true });
   fs.writeFileSync(at(name), text, { mode: 0o755 });
 }
 
-function fakeJre({ home = 'jre', version = '21.0.10', exitCode = 0 } = {}): Buffer {
+function fakeJre({ home = 'jre', version = '25.0.5', exitCode = 0 } = {}): Buffer {
   write(`${home}/bin/java`, `#!/bin/sh\nexit ${exitCode}\n`);
   write(`${home}/release`, `JAVA_VERSION="${version}"\n`);
   write(`${home}/lib/modules`, 'classes');
@@ -58,15 +58,15 @@ describe('getJava', () => {
       const { environment, requests } = await serveJre(fakeJre({ home }));
       const found = await Promise.all([get(environment), get(environment), get(environment)]);
       const path = at(`cache/${cached()[0]}/${home}/bin/java`);
-      expect(found).toEqual(Array(3).fill({ path, version: '21.0.10', major: 21 }));
+      expect(found).toEqual(Array(3).fill({ path, version: '25.0.5', major: 25 }));
       expect(requests).toHaveLength(1);
       expect(notices.filter((text) => text.includes('BISIM_JRE=off'))).toHaveLength(1);
     },
   );
 
   it.each([
-    ['17.0.1', 17],
-    ['1.8.0', 21],
+    ['26.0.1', 26],
+    ['21.0.10', 25],
   ])('with Java %s on PATH returns Java %i', async (version, major) => {
     fakeJre({ home: 'installed', version });
     const { environment } = await serveJre(fakeJre());
@@ -166,13 +166,16 @@ describe('download', () => {
 });
 
 describe('jrePin', () => {
-  it('has a build of its own for each of eight platforms, and none for others', () => {
+  it('has a build of its own for each of seven platforms, and none for others', () => {
     const systems = ['linux', 'musl', 'darwin', 'win32'] as const;
-    const pins = systems.flatMap((each) => [jrePin({}, each, 'x64')!, jrePin({}, each, 'arm64')!]);
-    expect(new Set(pins.map((pin) => pin.folder)).size).toBe(8);
+    const pins = systems
+      .flatMap((each) => [jrePin({}, each, 'x64'), jrePin({}, each, 'arm64')])
+      .filter((pin) => pin !== undefined);
+    expect(new Set(pins.map((pin) => pin.folder)).size).toBe(7);
     expect(pins.at(-1)!.url).toBe(
-      'https://github.com/adoptium/temurin21-binaries/releases/download/jdk-21.0.10%2B7/OpenJDK21U-jre_aarch64_windows_hotspot_21.0.10_7.zip',
+      'https://github.com/adoptium/temurin25-binaries/releases/download/jdk-25.0.5.1%2B2/OpenJDK25U-jre_x64_windows_hotspot_25.0.5.1_2.zip',
     );
+    expect(jrePin({}, 'win32', 'arm64')).toBeUndefined();
     expect(jrePin({}, 'freebsd', 'x64')).toBeUndefined();
     expect(jrePin({}, 'linux', 'arm')).toBeUndefined();
   });

@@ -162,7 +162,7 @@ echo "$$ $*" >> '${log}'
 case "$*" in *BisimParser*) ${onParser};; esac
 exec '${(await findJava()).path}' "$@"`;
     writeFileSync(join(home, 'bin/java'), java, { mode: 0o755 });
-    writeFileSync(join(home, 'release'), 'JAVA_VERSION="11.0.1"');
+    writeFileSync(join(home, 'release'), 'JAVA_VERSION="25.0.1"');
     writeFileSync(log, '');
     const program = `
 import { once } from 'node:events';

@@ -59,7 +59,7 @@ describe.skipIf(!hasJava)('a machine with only Node', () => {
       response.end('x'),
     );
     const run = await runInProcess(toy, command.split(' '), { ...jar, ...environment });
-    expect(run.stderr + run.stdout).toMatch(/wrong checksum.*Install Java 11/s);
+    expect(run.stderr + run.stdout).toMatch(/wrong checksum.*Install Java 25/s);
     expect(run.exitCode).toBe(exitCode);
     expect(requests).toHaveLength(1);
     expect(jresInCache()).toEqual([]);

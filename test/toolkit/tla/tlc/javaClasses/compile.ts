@@ -5,6 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { javaMajorMin } from '../../../../../conformance/base/installation/javaMajorMin.ts';
 
 export const sourceFolder = fileURLToPath(
   new URL('../../../../../conformance/tla/tlc/javaClasses', import.meta.url),
@@ -29,7 +30,8 @@ export function compileJar(tlcJarPath: string): Buffer {
   const classes = join(folder, 'classes');
   const jar = join(folder, 'launcher.jar');
   try {
-    run('javac', ['--release', '11', '-g:none', '-cp', tlcJarPath, '-d', classes, ...sources]);
+    const flags = ['--release', `${javaMajorMin}`, '-g:none'];
+    run('javac', [...flags, '-cp', tlcJarPath, '-d', classes, ...sources]);
     run('jar', ['--create', '--no-manifest', '--file', jar, '-C', classes, '.']);
     return readFileSync(jar);
   } finally {

@@ -18,9 +18,9 @@ describe('the shipped Java classes', () => {
     expect(sourcesHash, advice).toBe(hashSources());
   });
 
-  it('have the class file version of Java 11', () => {
+  it('have the class file version of Java 25', () => {
     const majorVersions = [...shipped.values()].map((bytes) => bytes.readUInt16BE(6));
-    expect(new Set(majorVersions)).toEqual(new Set([55]));
+    expect(new Set(majorVersions)).toEqual(new Set([69]));
   });
 });
 

@@ -2,7 +2,7 @@
 mkdir -p interrupting/bin interrupting/cache
 cat > interrupting/bin/java <<END
 #!/bin/sh
-case "\$*" in *-version*) exec echo 'openjdk version "17.0.9"' >&2 ;; esac
+case "\$*" in *-version*) exec echo 'openjdk version "25.0.1"' >&2 ;; esac
 kill -INT $$
 exec sleep 600
 END
