@@ -146,7 +146,6 @@ export const lockExamples: Readonly<Record<Language, AdapterExample>> = {
       'adapter/.gitignore',
     ]),
   },
-  // One file without dependencies is all that `java File.java` can run before Java 22.
   java: { command: 'java adapter/Adapter.java', files: lockIn('java', ['adapter/Adapter.java']) },
 };
 
@@ -182,12 +181,8 @@ export const clusterExamples: Readonly<Record<ClusterLanguage, AdapterExample>> 
     ]),
   },
   java: {
-    command: 'java adapter/Run.java adapter',
-    files: filesOf('cluster/java', [
-      'adapter/Run.java',
-      'adapter/Cluster.java',
-      'adapter/Adapter.java',
-    ]),
+    command: 'java adapter/Adapter.java',
+    files: filesOf('cluster/java', ['adapter/Cluster.java', 'adapter/Adapter.java']),
   },
   c: {
     command: 'make -s -C adapter run',

@@ -2,22 +2,19 @@
  * `bisim init --language` writes an example lock in another language, with an adapter through which
  * bisim replays the spec. Each example must pass as written, and fail once its code has a bug.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { lockExamples } from '../../../../conformance/ui/commands/init/examples.ts';
 import { runInProcess } from '../../runInProcess.ts';
-import { noOptimizationEnvironment } from '../../toolchains.ts';
+import { hasToolchain, noOptimizationEnvironment } from '../../toolchains.ts';
 import { emptyProject, otherLanguages, testLockExamples } from './languageExamples.ts';
-
-/** testing/synctest came with Go 1.25. */
-const hasSynctest = spawnSync('go', ['list', 'testing/synctest'], { stdio: 'ignore' }).status === 0;
 
 describe('init --language', () => {
   testLockExamples(otherLanguages(lockExamples));
 
-  it.skipIf(!hasSynctest)(
+  it.skipIf(!hasToolchain('go'))(
     'gives Go code a clock that only the adapter advances',
     { tags: 'full', timeout: 600_000 },
     async () => {

@@ -84,7 +84,7 @@ export function testClusterExamples(languages: readonly (ClusterLanguage | undef
 
 /** Each bug lets the holder of the lock request it again. */
 const bugs: Record<Language, readonly [file: string, find: string, replace: string]> = {
-  go: ['adapter/lock.go', 'if client == l.holder {', 'if false {'],
+  go: ['adapter/lock.go', 'client == l.holder || ', ''],
   python: ['adapter/lock.py', 'client == self.holder or ', ''],
   rust: ['adapter/src/lock.rs', 'self.holder.as_deref() == Some(client) || ', ''],
   java: ['adapter/Adapter.java', 'client.equals(holder) || ', ''],

@@ -1,5 +1,5 @@
 /*
- * Puts the nodes of a cluster under "bisim fuzz --exec". It needs only C99 or C++11.
+ * Puts the nodes of a cluster under "bisim fuzz --exec". It needs only C23 or C++23.
  *
  * All nodes live in this process. Bisim decides which message arrives and which timer fires next.
  * A handler returns false, and changes nothing, if its event does not apply to the node.
@@ -8,7 +8,6 @@
 #ifndef BISIM_CLUSTER_H
 #define BISIM_CLUSTER_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,7 +54,7 @@ typedef struct {
 /* See docs/bisim/reference/fuzz.md for the fields. Begin with bisim_new, and set start, receive and view. */
 typedef struct {
   const char *name;
-  /* Both lists end at the first NULL. */
+  /* Both lists end at the first nullptr. */
   const char *nodes[BISIM_NODES_MAX + 1], *converge[BISIM_HANDLERS_MAX + 1];
   /* "fifo", "unordered", or a JSON object with order, loss, duplication and partitions. */
   const char *network;
@@ -107,7 +106,7 @@ static inline void bisim_require(bool condition, const char *problem) {
 
 static inline void *bisim_resize(void *memory, size_t size) {
   memory = realloc(memory, size ? size : 1);
-  bisim_require(memory != NULL, "out of memory");
+  bisim_require(memory != nullptr, "out of memory");
   return memory;
 }
 
@@ -130,10 +129,10 @@ static inline void bisim_quote(bisim_json *json, const char *text) {
   bisim_append(json, "\"", 1);
 }
 
-/* Adds a value that is already JSON. Here and below, the key is NULL for an item of a list. */
+/* Adds a value that is already JSON. Here and below, the key is nullptr for an item of a list. */
 static inline void bisim_raw(bisim_json *json, const char *key, const char *text) {
   bool is_field = json->depth > 0 && json->open[json->depth - 1] == '}';
-  if (is_field != (key != NULL)) json->mistake = is_field ? "a field has no key" : "an item of a list has a key";
+  if (is_field != (key != nullptr)) json->mistake = is_field ? "a field has no key" : "an item of a list has a key";
   if (json->needs_comma) bisim_append(json, ",", 1);
   if (key) {
     bisim_quote(json, key);
@@ -153,7 +152,7 @@ static inline void bisim_bool(bisim_json *json, const char *key, bool value) {
   bisim_raw(json, key, value ? "true" : "false");
 }
 
-/* NULL becomes null. */
+/* nullptr becomes null. */
 static inline void bisim_string(bisim_json *json, const char *key, const char *value) {
   bisim_raw(json, key, value ? "" : "null");
   if (value) bisim_quote(json, value);
@@ -181,8 +180,8 @@ static inline void bisim_begin(bisim_json *json, void (*open)(bisim_json *, cons
   json->length = 0;
   json->depth = 0;
   json->needs_comma = false;
-  json->mistake = NULL;
-  open(json, NULL);
+  json->mistake = nullptr;
+  open(json, nullptr);
 }
 
 static inline const char *bisim_finish(bisim_json *json) {
@@ -199,9 +198,9 @@ static inline void bisim_send(bisim_context *context, int to, const void *messag
     run->message_capacity = 2 * run->message_capacity + 64;
     run->messages = (bisim_message *)bisim_resize(run->messages, run->message_capacity * sizeof(bisim_message));
   }
-  bisim_message copy = {bisim_resize(NULL, size), size};
+  bisim_message copy = {bisim_resize(nullptr, size), size};
   if (size > 0) memcpy(copy.bytes, message, size);
-  bisim_object(&run->sent, NULL);
+  bisim_object(&run->sent, nullptr);
   bisim_string(&run->sent, "to", context->names[to]);
   bisim_int(&run->sent, "id", (long long)run->message_count);
   if (run->is_detailed) {
@@ -216,7 +215,7 @@ static inline void bisim_send(bisim_context *context, int to, const void *messag
 
 static inline bisim_json *bisim_answer(bisim_context *context, bisim_call call, bool is_ok) {
   bisim_json *answers = &context->run->answers;
-  bisim_object(answers, NULL);
+  bisim_object(answers, nullptr);
   bisim_int(answers, "id", call);
   bisim_bool(answers, "ok", is_ok);
   return answers;
@@ -239,7 +238,7 @@ static inline void bisim_ok_value(bisim_context *context, bisim_call call, int v
 static inline void bisim_ok_values(bisim_context *context, bisim_call call, const int *values, size_t count) {
   bisim_json *answer = bisim_answer(context, call, true);
   bisim_list(answer, "result");
-  for (size_t i = 0; i < count; i++) bisim_int(answer, NULL, values[i]);
+  for (size_t i = 0; i < count; i++) bisim_int(answer, nullptr, values[i]);
   bisim_end(answer);
   bisim_end(answer);
 }
@@ -259,7 +258,7 @@ static inline bisim_cluster bisim_new(const char *name) {
 
 static inline bisim_handler *bisim_add(bisim_cluster *cluster, const char *kind, const char *name) {
   bisim_require(cluster->handler_count < BISIM_HANDLERS_MAX, "the cluster has too many handlers");
-  bisim_handler handler = {kind, name, NULL, NULL};
+  bisim_handler handler = {kind, name, nullptr, nullptr};
   cluster->handlers[cluster->handler_count] = handler;
   return &cluster->handlers[cluster->handler_count++];
 }
@@ -286,7 +285,7 @@ static inline const char *bisim_field(const char *request, const char *key) {
   char pattern[16];
   snprintf(pattern, sizeof pattern, "\"%s\":", key);
   const char *found = strstr(request, pattern);
-  bisim_require(found != NULL, "a request lacks a field; run this program with bisim fuzz --exec");
+  bisim_require(found != nullptr, "a request lacks a field; run this program with bisim fuzz --exec");
   return found + strlen(pattern);
 }
 
@@ -296,13 +295,13 @@ static inline bool bisim_is(const char *request, const char *key, const char *va
 }
 
 static inline long long bisim_number(const char *request, const char *key) {
-  return strtoll(bisim_field(request, key), NULL, 10);
+  return strtoll(bisim_field(request, key), nullptr, 10);
 }
 
 static inline int bisim_node_in(const bisim_cluster *cluster, const char *request, const char *key) {
   int index = 0;
   while (cluster->nodes[index] && !bisim_is(request, key, cluster->nodes[index])) index++;
-  bisim_require(cluster->nodes[index] != NULL, "a request names an unknown node");
+  bisim_require(cluster->nodes[index] != nullptr, "a request names an unknown node");
   return index;
 }
 
@@ -312,12 +311,12 @@ static inline const bisim_handler *bisim_handler_of(const bisim_cluster *cluster
     if (strncmp(handler->kind, kind, strlen(kind)) == 0 && bisim_is(request, "name", handler->name)) return handler;
   }
   bisim_require(false, "a request names an unknown handler");
-  return NULL;
+  return nullptr;
 }
 
 static inline void bisim_names(bisim_json *json, const char *key, const char *const *names) {
   bisim_list(json, key);
-  while (*names) bisim_string(json, NULL, *names++);
+  while (*names) bisim_string(json, nullptr, *names++);
   bisim_end(json);
 }
 
@@ -331,12 +330,12 @@ static inline void bisim_greet(const bisim_cluster *cluster, bisim_json *reply) 
   for (int k = 0; k < 4; k++) {
     bisim_list(reply, kinds[k]);
     for (int i = 0; i < cluster->handler_count; i++)
-      if (strcmp(cluster->handlers[i].kind, kinds[k]) == 0) bisim_string(reply, NULL, cluster->handlers[i].name);
+      if (strcmp(cluster->handlers[i].kind, kinds[k]) == 0) bisim_string(reply, nullptr, cluster->handlers[i].name);
     bisim_end(reply);
   }
-  bisim_bool(reply, "write", cluster->write != NULL);
-  bisim_bool(reply, "read", cluster->read != NULL);
-  bisim_bool(reply, "reconnect", cluster->reconnect != NULL);
+  bisim_bool(reply, "write", cluster->write != nullptr);
+  bisim_bool(reply, "read", cluster->read != nullptr);
+  bisim_bool(reply, "reconnect", cluster->reconnect != nullptr);
   bisim_bool(reply, "restarts", cluster->restarts);
   bisim_bool(reply, "needsElections", cluster->needs_elections);
   if (cluster->tolerates >= 0) bisim_int(reply, "tolerates", cluster->tolerates);
@@ -358,7 +357,7 @@ static inline void bisim_end_run(struct bisim_run *run) {
     bisim_shut_down(run, i);
     if (run->contexts[i].disk && run->cluster->free_disk) run->cluster->free_disk(run->contexts[i].disk);
     free(run->contexts[i].disk);
-    run->contexts[i].disk = NULL;
+    run->contexts[i].disk = nullptr;
   }
   while (run->message_count > 0) free(run->messages[--run->message_count].bytes);
 }
@@ -370,7 +369,7 @@ static inline void bisim_reset(struct bisim_run *run, const char *request) {
   bisim_end_run(run);
   while (cluster->nodes[count]) count++;
   for (int i = 0; i < count; i++) {
-    void *disk = memset(bisim_resize(NULL, cluster->disk_size), 0, cluster->disk_size);
+    void *disk = memset(bisim_resize(nullptr, cluster->disk_size), 0, cluster->disk_size);
     bisim_context context = {i, count, cluster->nodes, disk, seed, 0, run};
     run->contexts[i] = context;
   }

@@ -158,12 +158,12 @@ static void view(void *node, bisim_json *json) {
   const Log *log = &r->saved->log;
   const char *roles[] = {"follower", "candidate", "leader"};
   bisim_int(json, "term", r->saved->term);
-  bisim_string(json, "vote", r->saved->vote == NOBODY ? NULL : r->context->names[r->saved->vote - 1]);
+  bisim_string(json, "vote", r->saved->vote == NOBODY ? nullptr : r->context->names[r->saved->vote - 1]);
   bisim_string(json, "role", roles[r->role]);
   bisim_int(json, "commit", r->commit);
   bisim_list(json, "log");
   for (int i = 0; i < log->length; i++) {
-    bisim_object(json, NULL);
+    bisim_object(json, nullptr);
     bisim_int(json, "term", log->entries[i].term);
     bisim_int(json, "value", log->entries[i].value);
     bisim_end(json);
@@ -171,7 +171,7 @@ static void view(void *node, bisim_json *json) {
   bisim_end(json);
   bisim_list(json, "applied");
   for (int i = 0; i < r->commit; i++)
-    if (log->entries[i].value != 0) bisim_int(json, NULL, log->entries[i].value);
+    if (log->entries[i].value != 0) bisim_int(json, nullptr, log->entries[i].value);
   bisim_end(json);
 }
 
@@ -182,7 +182,7 @@ static void describe(const void *message, size_t size, char *text, size_t capaci
   snprintf(text, capacity, "%s, term %d, %d entries, commit %d", types[m->type], m->term, m->log.length, m->commit);
 }
 
-int main(void) {
+int main() {
   bisim_cluster cluster = bisim_new("small-raft");
   cluster.rules = "raft";
   cluster.restarts = true;

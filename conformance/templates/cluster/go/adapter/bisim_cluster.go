@@ -11,10 +11,11 @@ import (
 	"hash/fnv"
 	"io"
 	"log"
+	"maps"
 	"math/rand"
 	"os"
 	"runtime/debug"
-	"sort"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -84,7 +85,7 @@ func (c Cluster[N, M]) Serve() {
 	s := &bisimServer[N, M]{Cluster: c, running: map[string]N{}}
 	if c.Goroutines {
 		if bisimNewBubbles == nil {
-			log.Fatal("Goroutines needs Go 1.25 or newer, and bisim_goroutines.go beside bisim_cluster.go.")
+			log.Fatal("Goroutines needs bisim_goroutines.go beside bisim_cluster.go.")
 		}
 		s.bubbles = bisimNewBubbles()
 	}
@@ -117,7 +118,7 @@ type bisimRequest struct {
 
 type bisimObject = map[string]any
 
-// bisimBubbles is implemented by bisim_goroutines.go, which older versions of Go ignore.
+// bisimBubbles is implemented by bisim_goroutines.go, which only a cluster with Goroutines needs.
 type bisimBubbles interface {
 	isRepeatable() bool
 	open(node string)
@@ -227,12 +228,9 @@ func (s *bisimServer[N, M]) result(name string, applies bool) json.RawMessage {
 }
 
 func bisimNames[H any](handlers map[string]H) []string {
-	list := []string{}
-	for name := range handlers {
-		list = append(list, name)
-	}
+	list := slices.AppendSeq([]string{}, maps.Keys(handlers))
 	// A seed must select the same events in every process.
-	sort.Strings(list)
+	slices.Sort(list)
 	return list
 }
 

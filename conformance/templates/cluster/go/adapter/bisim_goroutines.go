@@ -1,5 +1,3 @@
-//go:build go1.25
-
 // Runs each node of a cluster with Goroutines in a bubble of testing/synctest. A bubble has a clock
 // of its own, and knows when all of its goroutines are blocked. See docs/bisim/reference/fuzz.md.
 
@@ -41,8 +39,6 @@ type bisimBubble struct {
 }
 
 func bisimStartSynctest() bisimBubbles {
-	// A go.mod before 1.23 selects an older kind of timer, which synctest rejects.
-	os.Setenv("GODEBUG", os.Getenv("GODEBUG")+",asynctimerchan=0")
 	s := &bisimSynctest{bubbles: map[string]*bisimBubble{}}
 	s.seeder, _ = any(&runtime.MemStats{}).(interface{ BisimSeed(uint64) })
 	// Parallel goroutines, and those that a collection interrupts, would run in any order.

@@ -32,7 +32,7 @@ var edits = []struct{ file, old, new string }{
 	// Maps draw nothing from the generator, because caches create theirs only in the first run.
 	{"runtime/rand.go", "func maps_rand() uint64 {", "func maps_rand() uint64 { return bisimMapSeed }; func _() uint64 {"},
 	{"runtime/rand.go", "func rand() uint64 {", "func rand() uint64 { if getg().bubble != nil { return bisimNext(&bisimOther) };"},
-	{"runtime/alg.go", "bootstrapRand()", "bisimNext(&bisimOther)"},
+	{"internal/runtime/maps/runtime.go", "runtime.bootstrapRand", "runtime.bisimHashKey"},
 	// A busy machine would otherwise preempt a goroutine in one run, and not in the next.
 	{"runtime/proc.go", "const forcePreemptNS = ", "const forcePreemptNS = 6000 * "},
 	// Without preemption, two goroutines that wake each other would starve the rest.
@@ -60,6 +60,13 @@ func bisimRand() uint64 {
 	return bisimNext(&bisimChoices)
 }
 
+// bisimHashKey makes maps hash their keys alike in every process.
+//
+//go:linkname bisimHashKey
+func bisimHashKey() uint64 {
+	return bisimNext(&bisimOther)
+}
+
 // bisimNext is SplitMix64.
 //
 //go:nosplit
@@ -85,8 +92,8 @@ func main() {
 		log.Printf("Runs will not repeat: %v", err)
 	}
 	command.Stdin, command.Stdout, command.Stderr = os.Stdin, os.Stdout, os.Stderr
-	var exit *exec.ExitError
-	if err := command.Run(); errors.As(err, &exit) {
+	err := command.Run()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		os.Exit(exit.ExitCode())
 	} else if err != nil {
 		log.Fatal(err)

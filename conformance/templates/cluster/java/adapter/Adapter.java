@@ -46,7 +46,7 @@ class Replica {
 
   Replica(Cluster.Context<Message> context) {
     this.context = context;
-    disk = (Disk) context.disk().computeIfAbsent("state", key -> new Disk());
+    disk = (Disk) context.disk().computeIfAbsent("state", _ -> new Disk());
   }
 
   boolean campaign() {
@@ -75,26 +75,31 @@ class Replica {
 
   void receive(String from, Message message) {
     int majority = context.nodes().size() / 2 + 1;
-    if (message instanceof Prepare m && m.ballot() >= disk.promised) {
-      disk.promised = m.ballot();
-      context.send(from, new Promise(m.ballot(), disk.accepted));
-    } else if (message instanceof Promise m && m.ballot() == ballot && log == null) {
-      promises.put(from, m.accepted());
-      if (promises.size() == majority) {
-        // To see a failure, change max to min: the leader then loses writes.
-        log = new ArrayList<>(Collections.max(promises.values(), RANK).log());
-        replicate();
+    switch (message) {
+      case Prepare m when m.ballot() >= disk.promised -> {
+        disk.promised = m.ballot();
+        context.send(from, new Promise(m.ballot(), disk.accepted));
       }
-    } else if (message instanceof Accept m && m.proposal().ballot() >= disk.promised) {
-      var proposal = m.proposal();
-      decide(proposal.log(), m.decided());
-      disk.promised = proposal.ballot();
-      if (RANK.compare(proposal, disk.accepted) > 0) disk.accepted = proposal;
-      context.send(from, new Accepted(proposal.ballot(), proposal.log().size()));
-    } else if (message instanceof Accepted m && m.ballot() == ballot) {
-      lengths.put(from, m.length());
-      if (lengths.values().stream().filter(each -> each >= m.length()).count() >= majority)
-        decide(log, m.length());
+      case Promise m when m.ballot() == ballot && log == null -> {
+        promises.put(from, m.accepted());
+        if (promises.size() == majority) {
+          // To see a failure, change max to min: the leader then loses writes.
+          log = new ArrayList<>(Collections.max(promises.values(), RANK).log());
+          replicate();
+        }
+      }
+      case Accept(var proposal, int length) when proposal.ballot() >= disk.promised -> {
+        decide(proposal.log(), length);
+        disk.promised = proposal.ballot();
+        if (RANK.compare(proposal, disk.accepted) > 0) disk.accepted = proposal;
+        context.send(from, new Accepted(proposal.ballot(), proposal.log().size()));
+      }
+      case Accepted m when m.ballot() == ballot -> {
+        lengths.put(from, m.length());
+        if (lengths.values().stream().filter(each -> each >= m.length()).count() >= majority)
+          decide(log, m.length());
+      }
+      default -> {}
     }
     if (disk.promised > ballot) {
       ballot = 0;

@@ -66,11 +66,11 @@ public final class Cluster<N, M> {
   public boolean restarts;
   public BiConsumer<N, String> reconnect;
   public Integer tickMs;
-  public Consumer<N> onTime = node -> {};
+  public Consumer<N> onTime = _ -> {};
   public List<String> converge;
   public Integer tolerates;
   public boolean needsElections;
-  public Consumer<N> stop = node -> {};
+  public Consumer<N> stop = _ -> {};
 
   /** Requests are flat objects of names, numbers and booleans. */
   private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":\"?([^\",}]*)");
@@ -151,7 +151,7 @@ public final class Cluster<N, M> {
       }
       case "start" -> {
         shutDown(at);
-        var disk = disks.computeIfAbsent(at, key -> new HashMap<>());
+        var disk = disks.computeIfAbsent(at, _ -> new HashMap<>());
         node = start.apply(new Context<M>(at, nodes, disk, random, () -> nowMs, this::send));
         running.put(at, node);
       }

@@ -1,5 +1,3 @@
-//go:build go1.25
-
 package main
 
 import (
@@ -13,8 +11,6 @@ import (
 // withVirtualClock runs an adapter whose code reads the time or starts timers. Time then stands still,
 // except in advance. Use it in main: withVirtualClock(func() { serve(start, actions, observe) }).
 func withVirtualClock(run func()) {
-	// A go.mod before 1.23 selects an older kind of timer, which synctest rejects.
-	os.Setenv("GODEBUG", os.Getenv("GODEBUG")+",asynctimerchan=0")
 	// Only a running test may use synctest. It must not read the adapter's arguments as its flags.
 	if !flag.Parsed() {
 		flag.CommandLine.Parse(nil)

@@ -1,5 +1,7 @@
 package main
 
+import "slices"
+
 // Lock is the code under test. Clients wait in a FIFO queue, line. A refused call returns false.
 type Lock struct {
 	holder string
@@ -7,12 +9,7 @@ type Lock struct {
 }
 
 func (l *Lock) Ask(client string) bool {
-	for _, waiting := range l.line {
-		if waiting == client {
-			return false
-		}
-	}
-	if client == l.holder {
+	if client == l.holder || slices.Contains(l.line, client) {
 		return false
 	}
 	l.line = append(l.line, client)

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"io"
 	"log"
+	"maps"
 	"os"
+	"slices"
 )
 
 type step[A any] struct {
@@ -55,11 +57,7 @@ func serve[S, C, V, A any](
 			log.Fatal(err)
 		}
 		if r.Bisim != "" {
-			greeting := message{Version: 1, Hidden: hidden}
-			for name := range actions {
-				greeting.Actions = append(greeting.Actions, name)
-			}
-			reply(greeting)
+			reply(message{Version: 1, Actions: slices.Sorted(maps.Keys(actions)), Hidden: hidden})
 		}
 		if r.Start != nil {
 			subject = start(r.Constants, *r.Start)

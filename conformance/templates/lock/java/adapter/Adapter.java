@@ -13,7 +13,7 @@ public class Adapter {
   static final Map<String, BiPredicate<Lock, Map<?, ?>>> ACTIONS =
       Map.of(
           "Ask", (lock, args) -> lock.ask((String) args.get("c")),
-          "Grant", (lock, args) -> lock.grant(),
+          "Grant", (lock, _) -> lock.grant(),
           "GiveBack", (lock, args) -> lock.giveBack((String) args.get("c")));
 
   /** Returns a new instance of the code under test. */
@@ -116,15 +116,19 @@ class Json {
   }
 
   static String write(Object value) {
-    if (value instanceof Map)
-      return ((Map<?, ?>) value)
-          .entrySet().stream()
+    return switch (value) {
+      case null -> "null";
+      case Number _, Boolean _ -> value.toString();
+      case Map<?, ?> map ->
+          map.entrySet().stream()
               .map(entry -> write(entry.getKey().toString()) + ":" + write(entry.getValue()))
               .collect(joining(",", "{", "}"));
-    if (value instanceof Collection)
-      return ((Collection<?>) value).stream().map(Json::write).collect(joining(",", "[", "]"));
-    if (value == null || value instanceof Number || value instanceof Boolean) return "" + value;
-    var text = SPECIAL.matcher(value.toString());
-    return '"' + text.replaceAll(m -> String.format("\\\\u%04x", (int) m.group().charAt(0))) + '"';
+      case Collection<?> items -> items.stream().map(Json::write).collect(joining(",", "[", "]"));
+      default -> '"' + SPECIAL.matcher(value.toString()).replaceAll(Json::escape) + '"';
+    };
+  }
+
+  static String escape(MatchResult match) {
+    return "\\\\u%04x".formatted((int) match.group().charAt(0));
   }
 }

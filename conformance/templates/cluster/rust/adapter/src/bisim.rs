@@ -3,9 +3,9 @@
 //! All nodes live in this process. Bisim decides which message arrives and which timer fires next.
 //! A handler returns false, and changes nothing, if its event does not apply to the node.
 //! A run must repeat exactly, so use no threads, no real clock and no iteration over a HashMap.
-#![allow(dead_code)]
+#![allow(dead_code, clippy::type_complexity)]
 
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use std::fmt::Debug;
 use std::io::{self, BufRead, Write};
 use std::panic::{self, AssertUnwindSafe};

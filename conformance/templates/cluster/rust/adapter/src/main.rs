@@ -4,7 +4,7 @@
 mod bisim;
 
 use bisim::{Call, Cluster, Context, Node};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// A log, and the ballot in which it was proposed. The log of one ballot only grows.

@@ -3,7 +3,7 @@
 mod lock;
 
 use lock::Lock;
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use std::io::{self, BufRead, Write};
 
 const ACTIONS: [&str; 3] = ["Ask", "Grant", "GiveBack"];
