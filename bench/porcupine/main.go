@@ -71,8 +71,8 @@ func intModel(initial int) porcupine.Model {
 		Partition: func(h []porcupine.Operation) [][]porcupine.Operation {
 			return byKey(h, func(o porcupine.Operation) int { return o.Input.(intInput).key })
 		},
-		Init: func() interface{} { return initial },
-		Step: func(state, input, output interface{}) (bool, interface{}) {
+		Init: func() any { return initial },
+		Step: func(state, input, output any) (bool, any) {
 			st, in, out := state.(int), input.(intInput), output.(intOutput)
 			switch in.op {
 			case get:
@@ -93,8 +93,8 @@ func textModel(initial string) porcupine.Model {
 		Partition: func(h []porcupine.Operation) [][]porcupine.Operation {
 			return byKey(h, func(o porcupine.Operation) int { return o.Input.(textInput).key })
 		},
-		Init: func() interface{} { return initial },
-		Step: func(state, input, output interface{}) (bool, interface{}) {
+		Init: func() any { return initial },
+		Step: func(state, input, output any) (bool, any) {
 			st, in, out := state.(string), input.(textInput), output.(textOutput)
 			switch in.op {
 			case get:
@@ -276,7 +276,7 @@ func main() {
 			porcupine.Ok: "ok", porcupine.Illegal: "violation", porcupine.Unknown: "unknown",
 		}[verdict]
 		_, peak := usage()
-		out, _ := json.Marshal(map[string]interface{}{
+		out, _ := json.Marshal(map[string]any{
 			"file": path, "verdict": name, "cpuMs": costs[len(costs)/2], "reps": len(costs),
 			"peakMb": peak, "operations": len(ops),
 		})

@@ -70,7 +70,7 @@ const microraft: Library = {
       : 'a JDK and Maven are not both installed',
   async build(cwd) {
     const run = execa({ cwd });
-    const artifacts = [`io.microraft:microraft:${microraft.version}`, 'org.slf4j:slf4j-api:2.0.17'];
+    const artifacts = [`io.microraft:microraft:${microraft.version}`, 'org.slf4j:slf4j-api:2.0.20'];
     for (const artifact of artifacts)
       await run`mvn -B -q dependency:copy -Dartifact=${artifact} -DoutputDirectory=${join(cwd, '.bisim/lib')}`;
     const sources = readdirSync(join(cwd, 'src')).map((file) => `src/${file}`);

@@ -10,7 +10,7 @@ use foca::{AccumulatingRuntime, Config, Foca, Identity, NoCustomBroadcast, Owned
 use foca::{Codec, Header, Member, Message, PeriodicParams, PostcardCodec, State, Timer};
 use rand::{rngs::SmallRng, SeedableRng};
 use serde::{Deserialize, Serialize};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use std::{collections::BTreeSet, num::NonZeroUsize, time::Duration};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
