@@ -2,6 +2,7 @@
 import childProcess, { type ChildProcess } from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
 import workerThreads, { type Worker, type WorkerOptions } from 'node:worker_threads';
+import { nodeBinding } from './nodeBinding.ts';
 import { wrapMethod } from './wrapMethod.ts';
 
 export interface ChildRequest {
@@ -36,17 +37,7 @@ interface SpawnOptions {
  * The exports of `node:child_process` all end in the method `spawn` of one of these objects. A patch of
  * the exports themselves would miss code that has imported them earlier.
  */
-function spawners(): object[] {
-  const internals = process as NodeJS.Process & { binding(name: string): object };
-  const { noDeprecation } = process;
-  // Under --pending-deprecation, Node would warn the user of our call.
-  Reflect.set(process, 'noDeprecation', true);
-  try {
-    return [childProcess.ChildProcess.prototype, internals.binding('spawn_sync')];
-  } finally {
-    Reflect.set(process, 'noDeprecation', noDeprecation);
-  }
-}
+const spawners = (): object[] => [childProcess.ChildProcess.prototype, nodeBinding('spawn_sync')];
 
 function interceptProcesses(spawner: object, launch: Launcher): void {
   wrapMethod(spawner, 'spawn', (self, [given], spawn) => {

@@ -11,6 +11,7 @@ import { captureSite } from './callSites.ts';
 import { InjectedFault, type Controller, type Pause, type StoreCall } from './controller.ts';
 import type { PendingTimer } from './droppedTimers.ts';
 import { ExternalCalls } from './externalCalls.ts';
+import { isUsingFiles, trackFileJobs } from './fileOperations.ts';
 import { currentEnvironment, type Environment, installGlobals } from './globals.ts';
 import { interleave, type InterleaveHost } from './interleave.ts';
 import { MemoryNetwork } from './memoryNetwork.ts';
@@ -91,6 +92,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     readonly storeUse?: StoreUse,
   ) {
     installGlobals();
+    trackFileJobs();
     this.clock = new VirtualClock(now);
     this.autoAdvance = autoAdvance;
     this.schedulerSeed = source.below(2 ** 31);
@@ -478,11 +480,6 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     request.done();
     return true;
   }
-}
-
-/** File operations are real, and must not lose a race against a virtual timeout. */
-function isUsingFiles(): boolean {
-  return process.getActiveResourcesInfo().some((name) => /^(FSReq|CloseReq)/.test(name));
 }
 
 /** Loads fast-check lazily: that takes tens of milliseconds, and most bindings never pause. */

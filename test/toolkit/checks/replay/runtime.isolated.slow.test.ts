@@ -1,7 +1,9 @@
 /** Tests the deterministic runtime in isolation: time, randomness, scheduling and the network. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import crypto from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import fs from 'node:fs';
+import { readFile, stat, writeFile } from 'node:fs/promises';
+import { devNull } from 'node:os';
 import timerPromises from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
@@ -73,10 +75,13 @@ describe('virtual time', () => {
     expect(elapsed).toBe(4 * hour);
   });
 
-  it('does not let a timeout overtake a real file operation', async () => {
-    const winner = await inRuntime(() =>
-      Promise.race([readFile(import.meta.filename).then(() => 'file'), sleep(1)]),
-    );
+  it.each<[string, () => Promise<unknown>]>([
+    ['readFile', () => readFile(import.meta.filename)],
+    ['writeFile', () => writeFile(devNull, 'text')],
+    ['a callback', () => new Promise((done) => fs.readFile(import.meta.filename, done))],
+    ['stat', () => stat(import.meta.filename)],
+  ])('does not let a timeout overtake a real file operation: %s', async (_, operate) => {
+    const winner = await inRuntime(() => Promise.race([operate().then(() => 'file'), sleep(1)]));
     expect(winner).toBe('file');
   });
 
