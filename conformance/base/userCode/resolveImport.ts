@@ -79,11 +79,12 @@ function rejectMissingTarget(importer: string, name: string): void {
   try {
     createRequire(resolve(importer)).resolve(name);
   } catch (error) {
-    // Node names the package.json only if it has selected a target.
+    // Node names the package, or its package.json, only if it has selected a target.
     const { code, path } = error as NodeJS.ErrnoException;
     if (code !== 'MODULE_NOT_FOUND' || path === undefined) return;
     // Another package may merely lack a build for `require`.
-    if (addedConditions().some((each) => readText(path).includes(`"${each}":`))) throw error;
+    const manifest = readText(isFile(path) ? path : join(path, 'package.json'));
+    if (addedConditions().some((each) => manifest.includes(`"${each}":`))) throw error;
   }
 }
 
