@@ -194,13 +194,14 @@ export function checkView(
   const viewedNames = new Set(Object.keys(view));
   const hidden = new Set(binding.hidden ?? []);
   const expected = variables.filter((name) => !hidden.has(name));
-  const comparison = `The spec has: ${formatNames(variables)}. The view has: ${formatNames(viewedNames)}.`;
+  const comparison = (): string =>
+    `The spec has: ${formatNames(variables)}. The view has: ${formatNames(viewedNames)}.`;
   const missingVariables = expected.filter((name) => !viewedNames.has(name));
   const unknownVariables = [...viewedNames].filter((name) => !expected.includes(name));
   if (missingVariables.length > 0) {
     throw new BindingError(
       'missing-variable',
-      `the view of binding ${binding.name} lacks ${formatNames(missingVariables)}. ${comparison}`,
+      `the view of binding ${binding.name} lacks ${formatNames(missingVariables)}. ${comparison()}`,
       renamingAdvice(missingVariables, unknownVariables) ??
         'add them to the view, or list variables that the code does not have in `hidden`',
     );
@@ -208,7 +209,7 @@ export function checkView(
   if (unknownVariables.length > 0) {
     throw new BindingError(
       'unknown-variable',
-      `the view of binding ${binding.name} has ${formatNames(unknownVariables)}, which is not allowed. ${comparison}`,
+      `the view of binding ${binding.name} has ${formatNames(unknownVariables)}, which is not allowed. ${comparison()}`,
       'remove them from the view: they are not spec variables, or are listed in `hidden`',
     );
   }

@@ -35,7 +35,14 @@ export class RunEnded extends Error {
   override readonly name = 'RunEnded';
 }
 
+interface CallOptions {
+  readonly isExempt?: () => boolean;
+  readonly toError?: (error: unknown) => Error;
+}
+
 interface PendingCall {
+  /** Its place among the pending calls, or -1 once it has ended. */
+  index: number;
   startTick: number;
   readonly isExempt: (() => boolean) | undefined;
   readonly during: BindingPhase;
@@ -43,7 +50,8 @@ interface PendingCall {
 }
 
 export class CallTimeLimit {
-  private readonly pending = new Set<PendingCall>();
+  /** In no order. A set would hash each new entry, which costs more than most calls. */
+  private readonly pending: PendingCall[] = [];
   private timer: NodeJS.Timeout | undefined;
   private tick = 0;
   private hasEnded = false;
@@ -56,24 +64,29 @@ export class CallTimeLimit {
 
   /**
    * Applies the time limit to a call's result. A result that is not a promise is returned as is.
-   * The limit restarts whenever `isExempt` holds.
+   * The limit restarts whenever `isExempt` holds. `toError` converts the code's own rejection.
    */
-  enforce<T>(during: BindingPhase, result: Awaitable<T>, isExempt?: () => boolean): Awaitable<T> {
+  enforce<T>(
+    during: BindingPhase,
+    result: Awaitable<T>,
+    { isExempt, toError }: CallOptions = {},
+  ): Awaitable<T> {
     if (!isPromise(result)) return result;
     if ((this.hasEnded || this.signal?.aborted === true) && during !== 'stop')
       return rejectAsEnded(result);
     return new Promise<T>((resolve, reject) => {
-      const entry: PendingCall = { startTick: this.tick, isExempt, during, reject };
-      this.pending.add(entry);
+      const index = this.pending.length;
+      const entry: PendingCall = { index, startTick: this.tick, isExempt, during, reject };
+      this.pending.push(entry);
       if (this.timer === undefined) this.signal?.addEventListener('abort', this.end);
       this.timer ??= setInterval(() => this.onTick(), Math.max(1, this.ms / ticksPerTimeLimit));
-      this.timer.ref();
+      if (index === 0) this.timer.ref();
       result.then(
         (value) => {
           if (this.removePending(entry)) resolve(value);
         },
         (error: unknown) => {
-          if (this.removePending(entry)) reject(error);
+          if (this.removePending(entry)) reject(toError ? toError(error) : error);
         },
       );
     });
@@ -82,31 +95,34 @@ export class CallTimeLimit {
   /** Rejects all pending and future calls, except those to `stop`, which keep their time limit. */
   readonly end = (): void => {
     this.hasEnded = true;
-    for (const entry of this.pending) {
+    for (const entry of [...this.pending]) {
       if (entry.during === 'stop') continue;
-      this.pending.delete(entry);
+      this.removePending(entry);
       entry.reject(new RunEnded('the run has ended'));
     }
-    if (this.pending.size === 0) this.stopTimer();
+    if (this.pending.length === 0) this.stopTimer();
   };
 
   /** Removes a call that has settled. Returns false if it was already rejected. */
   private removePending(entry: PendingCall): boolean {
-    const wasPending = this.pending.delete(entry);
+    if (entry.index === -1) return false;
+    const last = this.pending.pop()!;
+    if (last !== entry) this.pending[(last.index = entry.index)] = last;
+    entry.index = -1;
     // The next tick may be days away, and must not keep the process alive.
-    if (this.pending.size === 0) this.timer?.unref();
-    return wasPending;
+    if (this.pending.length === 0) this.timer?.unref();
+    return true;
   }
 
   private onTick(): void {
     this.tick += 1;
-    for (const entry of this.pending) {
+    for (const entry of [...this.pending]) {
       if (entry.isExempt?.() === true) entry.startTick = this.tick;
       if (this.tick - entry.startTick <= ticksPerTimeLimit) continue;
-      this.pending.delete(entry);
+      this.removePending(entry);
       entry.reject(new NoAnswer(entry.during, this.ms));
     }
-    if (this.pending.size === 0) this.stopTimer();
+    if (this.pending.length === 0) this.stopTimer();
   }
 
   private stopTimer(): void {

@@ -114,7 +114,7 @@ export class InstanceFactory<S> {
           ? binding.start(constants, initial, noRuntime)
           : runtime.run(() => binding.start(constants, initial, runtime.api));
       const isOpeningStore = (): boolean => runtime?.isOpeningStore === true;
-      const subject = await limit.enforce('start', startResult, isOpeningStore);
+      const subject = await limit.enforce('start', startResult, { isExempt: isOpeningStore });
       sendGuard?.confirmStart();
       return new Instance(this, subject, runtime);
     } catch (error) {
@@ -292,16 +292,12 @@ export class Instance<S> {
     call: () => Awaitable<T>,
     choice?: unknown,
   ): Awaitable<T> {
-    let result: Awaitable<T>;
+    const toError = (error: unknown): Error => toCallError(phase, error, choice);
     try {
-      result = this.factory.limit.enforce(phase, call());
+      return this.factory.limit.enforce(phase, call(), { toError });
     } catch (error) {
-      throw toCallError(phase, error, choice);
+      throw toError(error);
     }
-    if (!isPromise(result)) return result;
-    return result.then(undefined, (error: unknown) => {
-      throw toCallError(phase, error, choice);
-    });
   }
 }
 

@@ -26,7 +26,7 @@ import type { Driver, DriverOptions, PathResult, PlannedStep, Probe } from '../d
 import { FailureLocator } from '../failureLocator.ts';
 import { traceToGraph } from '../pure/behaviours.ts';
 import { RowReader } from '../rows.ts';
-import { RunEnded } from './callTimeLimit.ts';
+import { isPromise, RunEnded, type Awaitable } from './callTimeLimit.ts';
 import { choiceKey, choiceText, InstanceFactory, type Call } from './instance.ts';
 import { runAsOrigin } from './origins.ts';
 import { rejectionOf, Session } from './session.ts';
@@ -97,7 +97,8 @@ class PathRun<S> {
     await session.checkInitial();
     if (!session.checkRequestedStart()) return 'diverged';
     for (let stepIndex = 0; !driver.isStopped; stepIndex += 1) {
-      if (!(await this.checkDisabledAt(session, stepIndex))) return 'restart';
+      const isChecked = this.checkDisabledAt(session, stepIndex);
+      if (isChecked !== true && !(await isChecked)) return 'restart';
       if (stepIndex === path.edges.length)
         return (await this.callProbe(session)) ? 'on-path' : 'restart';
       const progress = await this.step(session, stepIndex);
@@ -126,7 +127,7 @@ class PathRun<S> {
   }
 
   /** Calls the disabled actions, once per node. Returns false if the path must be run again. */
-  private async checkDisabledAt(session: Session<S>, stepIndex: number): Promise<boolean> {
+  private checkDisabledAt(session: Session<S>, stepIndex: number): Awaitable<boolean> {
     const { driver, refusalCheckStep } = this;
     const { nodes } = session;
     if (driver.isRemote && stepIndex === this.checksDisabledAtStep.length)
@@ -136,6 +137,11 @@ class PathRun<S> {
       (refusalCheckStep === stepIndex || nodes.some((node) => driver.offered[node] !== 1));
     if (!driver.offers || !needsCheck || nodes.some((node) => driver.isLeaf(node))) return true;
     for (const node of nodes) driver.offered[node] = 1;
+    return this.callDisabled(session, stepIndex);
+  }
+
+  private async callDisabled(session: Session<S>, stepIndex: number): Promise<boolean> {
+    const { driver, refusalCheckStep } = this;
     // Observing a remote instance costs nothing, because its state comes with each reply.
     if (await session.checkDisabled(refusalCheckStep === stepIndex || driver.isRemote)) return true;
     if (refusalCheckStep === stepIndex) await session.rejectChangeAfterRefusals();
@@ -149,7 +155,9 @@ class PathRun<S> {
     if (probe === undefined) return true;
     const { allowed } = probe;
     const call = driver.instances.call(probe.label);
-    for (const [i, choice] of await this.listChoices(session, call, this.path.edges.length)) {
+    const choices = await session.instance.choices(call);
+    for (const i of this.orderOf(choices, this.path.edges.length)) {
+      const choice = choices[i];
       const key = choiceKey(driver.graph.values, choice, i);
       if (probedChoices.has(key)) continue;
       const tookStep = await session.perform(call, choice);
@@ -176,41 +184,48 @@ class PathRun<S> {
     const { driver, path } = this;
     const edge = path.edges[stepIndex]!;
     const calls = driver.candidateCalls(edge);
-    const refused = new Set<string>();
+    const refused: string[] = [];
     const triesMax = calls.length > 1 || session.mayDecline ? 1 : 2;
-    const counts = this.deviationCounts.get(stepIndex) ?? new Map<string, number>();
-    this.deviationCounts.set(stepIndex, counts);
-    for (const attempt of await this.listAttempts(session, stepIndex, calls)) {
+    const counts = this.deviationCounts.get(stepIndex);
+    const hasChoices = calls.length !== 1 || calls[0]!.choices !== undefined;
+    const attempts = hasChoices
+      ? await this.listAttempts(session, stepIndex, calls)
+      : [{ call: calls[0]!, choice: undefined, key: '' }];
+    for (const attempt of attempts) {
       const { call, choice, key } = attempt;
-      if ((counts.get(key) ?? 0) >= triesMax) continue;
+      const count = counts?.get(key) ?? 0;
+      if (count >= triesMax) continue;
       const result = session.perform(call, choice);
       if (!(typeof result === 'boolean' ? result : await result)) {
-        refused.add(callText(driver.graph, call.label));
+        refused.push(callText(driver.graph, call.label));
         continue;
       }
-      if (await this.isOnPath(session, stepIndex, attempt)) return 'on-path';
-      counts.set(key, (counts.get(key) ?? 0) + 1);
+      if (this.isOnPath(session, stepIndex, attempt, await session.observe())) return 'on-path';
+      this.deviationCounts.set(
+        stepIndex,
+        (counts ?? new Map<string, number>()).set(key, count + 1),
+      );
       return 'restart';
     }
     if (await session.tryStutter(edge)) return 'on-path';
     if (!session.mayDecline && this.isRequired(session.nodes, edge)) {
       const missing = missingEdge(driver.graph, edge, this.deviatingRows.get(stepIndex));
-      throw new RejectionError({ ...missing, refused: [...refused] });
+      throw new RejectionError({ ...missing, refused: [...new Set(refused)] });
     }
-    if (session.mayDecline && refused.size > 0) await session.checkRefusal(calls[0]!.label);
+    if (session.mayDecline && refused.length > 0) await session.checkRefusal(calls[0]!.label);
     return 'diverged';
   }
 
-  private async isOnPath(
+  private isOnPath(
     session: Session<S>,
     stepIndex: number,
     attempt: Attempt<S>,
-  ): Promise<boolean> {
+    observed: Int32Array,
+  ): boolean {
     const { driver, path } = this;
     const { choice, key } = attempt;
     const call = session.performedCall!;
     const edge = path.edges[stepIndex]!;
-    const observed = await session.observe();
     const edges = session.matchingEdges(
       call === attempt.call ? driver.graph.edgeLabel[edge]! : call.label,
     );
@@ -243,20 +258,15 @@ class PathRun<S> {
     );
   }
 
-  /** The call's choices with their positions. The one that the path names for this step comes first. */
-  private async listChoices(
-    session: Session<S>,
-    call: Call<S>,
-    stepIndex: number,
-  ): Promise<[position: number, choice: unknown][]> {
-    const choices = [...(await session.instance.choices(call)).entries()];
+  /** The positions of the choices. That of the one which the path names for this step comes first. */
+  private orderOf(choices: readonly unknown[], stepIndex: number): number[] {
+    const positions = choices.map((_, i) => i);
     const wanted = this.path.choices?.[stepIndex];
     const { values } = this.driver.graph;
     const index = wanted
-      ? choices.findIndex(([i, each]) => choiceText(values, each, i) === wanted)
+      ? choices.findIndex((each, i) => choiceText(values, each, i) === wanted)
       : -1;
-    if (index > 0) choices.unshift(...choices.splice(index, 1));
-    return choices;
+    return index > 0 ? [index, ...positions.toSpliced(index, 1)] : positions;
   }
 
   /** The calls and choices that may take this edge. An attempt that took it before comes first. */
@@ -266,16 +276,18 @@ class PathRun<S> {
     calls: readonly Call<S>[],
   ): Promise<readonly Attempt<S>[]> {
     const edge = this.path.edges[stepIndex]!;
-    const [firstCall] = calls;
-    if (firstCall !== undefined && calls.length === 1 && firstCall.choices === undefined)
-      return [{ call: firstCall, choice: undefined, key: '' }];
     const { graph, choiceKeyByEdge } = this.driver;
     const attempts: Attempt<S>[] = [];
     for (const [callIndex, call] of calls.entries()) {
-      for (const [i, choice] of await this.listChoices(session, call, stepIndex))
-        attempts.push({ call, choice, key: `${callIndex} ${choiceKey(graph.values, choice, i)}` });
+      const listed = session.instance.choices(call);
+      const choices = isPromise(listed) ? await listed : listed;
+      for (const i of this.orderOf(choices, stepIndex)) {
+        const key = `${callIndex} ${choiceKey(graph.values, choices[i], i)}`;
+        attempts.push({ call, choice: choices[i], key });
+      }
     }
-    const previousChoiceIndex = attempts.findIndex(({ key }) => key === choiceKeyByEdge.get(edge));
+    const previousKey = choiceKeyByEdge.get(edge);
+    const previousChoiceIndex = attempts.findIndex(({ key }) => key === previousKey);
     if (previousChoiceIndex > 0) attempts.unshift(...attempts.splice(previousChoiceIndex, 1));
     return attempts;
   }
