@@ -20,7 +20,7 @@ interface Entry extends FileStamp {
   readonly isGone?: boolean;
 }
 
-const pathsPerPoll = 200;
+const pathsPerPoll = 40;
 /** The time of a change comes from a clock that may lag by this much. */
 const clockLagMs = 20;
 

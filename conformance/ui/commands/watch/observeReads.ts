@@ -5,7 +5,7 @@
 import { subscribe } from 'node:diagnostics_channel';
 import fs from 'node:fs';
 import Module from 'node:module';
-import { isAbsolute, join, resolve } from 'node:path';
+import { isAbsolute, join, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import workerThreads, { type WorkerOptions } from 'node:worker_threads';
 import { isObject } from '../../../base/collections/isObject.ts';
@@ -38,6 +38,7 @@ const accessesByFunction: Readonly<Record<string, readonly Access[]>> = {
 
 const { existsSync, readdirSync, writeSync } = fs;
 const ownFlag = `--require=${__filename}`;
+const bundleFolder = __dirname + sep;
 const seen = new Set<string>();
 
 function announce(use: FileUse): void {
@@ -47,7 +48,7 @@ function announce(use: FileUse): void {
 
 function note(target: unknown, access: Access): void {
   const path = pathOf(target);
-  if (path === undefined || seen.has(`${access} ${path}`)) return;
+  if (path === undefined || path.startsWith(bundleFolder) || seen.has(`${access} ${path}`)) return;
   seen.add(`${access} ${path}`);
   if (access === 'write' || access === 'remove') announce({ kind: access, path });
   else

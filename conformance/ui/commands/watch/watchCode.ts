@@ -51,13 +51,17 @@ async function watchRuns(command: CodeCommand, context: WatchContext): Promise<O
   const root = projectRoot(resolve(context.cwd, command.place));
   const run = async (each: WatchedRun): Promise<RunResult> => {
     const current = next?.isAlive ? next : start();
+    next = undefined;
     const ended = current.run({ edits: each.edits }, each.signal);
     // The reads of a child process or an add-on are not observed, so any source may be one.
     const { files, folders } = findUnder(root, sourceName);
     const variables = environmentFiles().map((path) => resolve(context.cwd, path));
     watched.add([...files, ...folders, ...packageFilesOf(root), ...variables], 'data');
     const { exitCode, output } = await ended;
-    next = canStartEarly && !context.signal.aborted ? start() : undefined;
+    // The result is printed first.
+    setImmediate(() => {
+      if (canStartEarly && !context.signal.aborted) next ??= start();
+    });
     if (exitCode === null || output === '') return resultOf(crashOf(command), command, each);
     const end = (): never => {
       context.progress.write(output);

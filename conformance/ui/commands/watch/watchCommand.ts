@@ -51,11 +51,11 @@ export interface WatchedCommand {
 const idleLine = 'watching for changes; press Ctrl-C to stop\n\n';
 /** Whoever changes a file in this pause after a run is not the run. */
 const recurringPauseMs = 1_000;
-const pollMsMin = 40;
+const pollMsMin = 10;
 /** Polling takes at most this part of the time, however many files there are. */
 const pollShare = 0.02;
 /** Editors save a file in several steps, so a run begins only after this long without a change. */
-const quietMs = 20;
+const quietMs = 10;
 
 /** Runs until the context's signal is aborted. */
 export async function watchCommand(
