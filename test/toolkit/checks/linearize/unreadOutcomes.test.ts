@@ -33,6 +33,8 @@ describe.each([
   ['reply', 'OK', 'ECONNREFUSED'],
   ['http', '', '409'],
   ['ERRNO', '', '111'],
+  ['errstr', '', 'full'],
+  ['reply', 'OK', 'indeterminate'],
   ['rpc.exception', '', 'тайм-аут'],
   ['lastException', 'none', 'Deadlock'],
   ['note', 'ok', 'unknown'],

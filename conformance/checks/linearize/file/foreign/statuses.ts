@@ -43,13 +43,14 @@ export const wordsOf = (name: string): string[] =>
   name.split(/[\W_]+|(?=[A-Z][a-z])/).map(normalizeWord);
 
 const errorWord =
-  /\b(?:err|errors?|exception|fail|failed|failure|timeout|timed out|conflict|reject|rejected|refused|abort|aborted|denied|unavailable|not)\b/i;
-const errorField =
-  /(?:^|[^a-z])(?:err|errno|errors?|exception)[^a-z]?(?:code|message|msg|type)?$|[a-z](?:Error|Exception)$/;
+  /\b(?:err|errors?|exception|fail|failed|failure|timeout|timed out|conflict|reject|rejected|refused|abort|aborted|denied|unavailable|not|indeterminate|crashed|unknown (?:outcome|result|status))\b/i;
+const errorField = /(?:^|[^A-Za-z])(?:err|exception)|[a-z](?:Error|Exception)/;
 const noError = /^(?:[^\p{L}\p{N}]*|0|false|f|no|n|none|nil|null|<nil>)$/iu;
 
 /** Also true for `ConditionalCheckFailedException`, `ECONNRESET`, and any cause in a field such as `errno`. */
 export function reportsError(name: string, content: unknown): boolean {
+  // A fraction, as in `errorRate`, is a measurement.
+  if (typeof content === 'number' && !Number.isInteger(content)) return false;
   if (errorField.test(name) || errorField.test(name.toLowerCase()))
     return !noError.test(String(content)) && !isSuccessWord(content);
   if (isObject(content)) return Object.entries(content).some((part) => reportsError(...part));
