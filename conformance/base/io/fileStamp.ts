@@ -9,6 +9,7 @@ export interface FileStamp {
   readonly view: View;
   /** Differs once a file is written or replaced. Absent for a folder. */
   readonly stamp?: string;
+  readonly isEmpty?: boolean;
   /** Those of a folder. */
   readonly names?: readonly string[];
   /** 0 if the path is missing. */
@@ -32,7 +33,7 @@ export function inspect(path: string, view: View): FileStamp {
     if (stats.isDirectory() && view !== 'presence')
       return { path, view, names: namesIn(path, view), changeMs };
     const stamp = stats.isFile() ? `${ino} ${size} ${mtimeMs} ${changeMs}` : String(ino);
-    return { path, view, stamp, changeMs };
+    return { path, view, stamp, isEmpty: size === 0, changeMs };
   } catch {
     return missing;
   }

@@ -16,7 +16,7 @@ import { RunChanges } from './runChanges.ts';
 interface Entry extends FileStamp {
   /** For a source, that of the last content that it had. */
   readonly hash: string | undefined;
-  /** Whether a source is missing or empty, as it briefly is while it is built again. */
+  /** Whether a source has become missing or empty, as it briefly does while it is built again. */
   readonly isGone?: boolean;
 }
 
@@ -27,9 +27,7 @@ const clockLagMs = 20;
 function hashOf(path: string): string | undefined {
   const [bytes, target] = attempt(() => [readFileSync(path), realpathSync(path)]) ?? [];
   // A link may now lead to another package with the same package.json.
-  return bytes?.length
-    ? createHash('sha256').update(target!).update(bytes).digest('hex')
-    : undefined;
+  return bytes && createHash('sha256').update(target!).update(bytes).digest('hex');
 }
 
 const keyOf = ({ view, path, names }: FileStamp): string => (names ? `${view} ${path}` : path);
@@ -157,7 +155,9 @@ export class WatchedFiles {
     if (paths.length === 0) return false;
     const isSource = this.#sources.has(path);
     const current = isSource ? hashOf(path) : undefined;
-    const [hash, isGone] = [current ?? known.hash, isSource && current === undefined];
+    const isGone =
+      isSource && current !== known.hash && (current === undefined || now.isEmpty === true);
+    const hash = isGone ? known.hash : current;
     this.#entries.delete(keyOf(known));
     this.#put({ ...now, hash, isGone });
     const cause = !isSource ? 'unknown' : hash === known.hash ? 'rewrite' : 'edit';

@@ -63,6 +63,16 @@ it('lets a run end whose child writes a log with a new name each time', () => {
   expect([1, 2, 3, 4, 5].map((i) => run(log(i))).at(-1)).toEqual([]);
 });
 
+it('finds no edit in an empty source that is saved again, but in one that is emptied', () => {
+  const { tree, watched } = watchTree();
+  tree.write({ 'empty.ts': '' });
+  watched.add([tree.path('empty.ts')]);
+  watched.beginRun();
+  tree.write({ saved: '', 'main.ts': '' });
+  renameSync(tree.path('saved'), tree.path('empty.ts'));
+  expect(watched.findEdited()).toEqual([tree.path('main.ts')]);
+});
+
 it('outdates every run during which a source is edited', () => {
   const { tree, run } = watchTree();
   for (let i = 0; i < 8; i += 1)

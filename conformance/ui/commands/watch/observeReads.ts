@@ -19,6 +19,7 @@ type Access = 'read' | 'probe' | 'write' | 'remove';
 const accessesByFunction: Readonly<Record<string, readonly Access[]>> = {
   readFile: ['read'],
   open: ['read'],
+  openAsBlob: ['read'],
   readdir: ['read'],
   opendir: ['read'],
   exists: ['probe'],
@@ -78,8 +79,9 @@ function observe(holder: object, name: string, accesses: readonly Access[]): voi
 
 /** A file that need not be written counts as read, or an edit of it would pass for the run's own write. */
 function accessOfFlags(target: unknown, flags: unknown): Access {
-  if (flags === fs.constants.O_RDONLY || typeof flags === 'function') return 'read';
-  if (typeof flags !== 'string') return 'write';
+  const { O_WRONLY, O_TRUNC } = fs.constants;
+  if (typeof flags === 'number') return flags & (O_WRONLY | O_TRUNC) ? 'write' : 'read';
+  if (typeof flags !== 'string') return 'read';
   const mayKeep = /x|a.*\+/.test(flags) && existsSync(pathOf(target) ?? '');
   return flags.startsWith('r') || mayKeep ? 'read' : 'write';
 }
