@@ -238,8 +238,9 @@ function virtualDate(original: Callable): Callable {
 function routeRandomness(): boolean[] {
   return [
     route(Math, 'random', (environment) => environment.random()),
-    route(crypto, 'randomUUID', uuid),
-    route(crypto.webcrypto, 'randomUUID', uuid),
+    route(crypto, 'randomUUID', randomUuid),
+    route(crypto.webcrypto, 'randomUUID', randomUuid),
+    'randomUUIDv7' in crypto && route(crypto, 'randomUUIDv7', timedUuid),
     route(crypto.webcrypto, 'getRandomValues', (environment, args, original) =>
       fillWithRandomBytes(environment, original(...args) as ArrayBufferView),
     ),
@@ -258,8 +259,16 @@ function fillWithRandomBytes<T extends ArrayBufferView>(environment: Environment
   return view;
 }
 
-function uuid(environment: Environment): string {
-  const id = 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (kind) => {
+const randomUuid = (environment: Environment): string => uuid(environment, 'xxxxxxxx-xxxx-4');
+
+function timedUuid(environment: Environment): string {
+  const time = Math.floor(environment.now).toString(16).padStart(12, '0');
+  return uuid(environment, `${time.slice(0, 8)}-${time.slice(8)}-7`);
+}
+
+/** `start` ends with the version. Each `x` in it is random. */
+function uuid(environment: Environment, start: string): string {
+  const id = `${start}xxx-yxxx-xxxxxxxxxxxx`.replaceAll(/[xy]/g, (kind) => {
     const digit = Math.floor(environment.random() * 16);
     return (kind === 'x' ? digit : 8 + (digit % 4)).toString(16);
   });

@@ -17,6 +17,7 @@ import { interleave, type InterleaveHost } from './interleave.ts';
 import { MemoryNetwork } from './memoryNetwork.ts';
 import { PollingDetector } from './polling.ts';
 import { nextTurn, realTimers } from './realTimers.ts';
+import { refuseRealTimeHelpers } from './realTimeHelpers.ts';
 import { RequestTime } from './requestTime.ts';
 import type { NetworkFaults, Runtime, RuntimeOptions } from './runtime.ts';
 import { sharedStores, storeHostKey, thread } from './storeHost.ts';
@@ -93,6 +94,7 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   ) {
     installGlobals();
     trackFileJobs();
+    refuseRealTimeHelpers();
     this.clock = new VirtualClock(now);
     this.autoAdvance = autoAdvance;
     this.schedulerSeed = source.below(2 ** 31);

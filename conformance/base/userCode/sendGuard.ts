@@ -27,6 +27,7 @@ import {
   setEnvironmentData,
   threadId,
 } from 'node:worker_threads';
+import { attempt } from '../errors/attempt.ts';
 import { UsageError } from '../errors/usageError.ts';
 import { resolveWorkerPath } from '../installation/bundle.ts';
 import { interceptAddOns } from '../postgres/confinement/nativeClients.ts';
@@ -41,6 +42,7 @@ import {
   trackExternalWork,
 } from '../runtime/externalWork.ts';
 import { interceptChildren, type ChildRequest, type Start } from '../runtime/interceptChildren.ts';
+import { refuseRealTimeHelpers } from '../runtime/realTimeHelpers.ts';
 import { nextTurn, realTimers } from '../runtime/realTimers.ts';
 import { covers, isChild, parseServer, serverName } from '../runtime/serverNames.ts';
 import type { SocketAddress } from '../runtime/socketAddress.ts';
@@ -215,6 +217,16 @@ class SendGuard implements SendWatcher {
     this.#run?.latest.fail(this.#stopped);
   }
 
+  /** Whether the target of a `fetch` is a declared server, or one of this thread. */
+  isOpen(target: string | URL | Request): boolean {
+    const address = attempt(() =>
+      parseServer(target instanceof Request ? target.url : String(target)),
+    );
+    if (address === undefined) return false;
+    const isDeclared = this.#run?.declared.some((each) => covers(each, address)) === true;
+    return isDeclared || this.#ownServers.has(serverName(address));
+  }
+
   onListening(address: SocketAddress, server: NodeJS.EventEmitter): void {
     this.#ownServers.set(serverName(address), address);
     server.once('close', () => this.#ownServers.delete(serverName(address)));
@@ -330,6 +342,8 @@ export let sendGuard: SendGuard | undefined;
 export function loadWithSendGuard<T>(bindingFile: string, load: () => T): T {
   if (commandScope() === undefined) return load();
   if (sendGuard === undefined) {
+    // A module may create such a function before any instance has started.
+    refuseRealTimeHelpers();
     trackExternalWork();
     const guard = (sendGuard = new SendGuard());
     watchSends(guard);
@@ -338,7 +352,8 @@ export function loadWithSendGuard<T>(bindingFile: string, load: () => T): T {
     interceptAddOns(judgeNative, (name) => name === 'libpq' && interceptPg(judgeNative));
     const original = globalThis.fetch;
     globalThis.fetch = (...args) => {
-      if (currentHost() !== undefined) traceInstances();
+      // Only a request that may be stopped needs its line.
+      if (currentHost() !== undefined && !guard.isOpen(args[0])) traceInstances();
       return original(...args);
     };
   }

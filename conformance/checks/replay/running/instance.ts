@@ -309,10 +309,10 @@ function toCallError(phase: BindingPhase, error: unknown, choice?: unknown): Err
   return isGuardError(error) ? error : new BindingCallError(phase, error, choice);
 }
 
-/** An adapter has found fault with its options or its server, or a send was stopped. That is no bug of the code. */
+/** An adapter has found fault with its options or its server, or a guard has stopped the code. That is no bug of the code. */
 const isGuardError = (error: unknown): error is Error =>
   (error instanceof UsageError || error instanceof EnvironmentError) &&
-  ['database', 'send', 'background-send'].includes(error.code);
+  ['database', 'send', 'background-send', 'real-time'].includes(error.code);
 
 /** Closes the binding, and returns what went wrong, if anything. */
 async function tryClose(binding: CodeBinding): Promise<string | undefined> {

@@ -85,6 +85,14 @@ describe('virtual time', () => {
     expect(winner).toBe('file');
   });
 
+  it('is in the ids of randomUUIDv7, whose other digits follow the seed', async () => {
+    const draw = () => inRuntime(async () => [crypto.randomUUIDv7(), Date.now()] as const);
+    const [id, now] = await draw();
+    expect(Number.parseInt(id.replace('-', '').slice(0, 12), 16)).toBe(now);
+    expect(id).toMatch(/^[\da-f-]{14}7[\da-f-]{21}$/);
+    expect(await draw()).toEqual([id, now]);
+  });
+
   it('is separate for each subject, and real outside them', async () => {
     const advanced = (ms: number) =>
       inRuntime(async (runtime) => {

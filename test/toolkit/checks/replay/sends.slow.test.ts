@@ -459,6 +459,19 @@ it(
   },
 );
 
+it.each([
+  ['an import', { top: 'const save = util.debounce(() => {}, 2000);', sell: `${sale} save();` }],
+  [
+    'start',
+    { start: 'shop.save = util.throttle(() => {}, 1, 2000)', sell: `${sale} shop.save();` },
+  ],
+])("refuses a function of Node's that waits in real time, from %s", async (_, parts) => {
+  const top = `import util from 'node:util'; ${'top' in parts ? parts.top : ''}`;
+  const { exitCode, all } = await replay({ ...parts, top });
+  expect(all).toContain('which waits in real time');
+  expect(exitCode).toBe(2);
+});
+
 it("refuses a server's URL without its port", async () => {
   const fields = 'deterministic: { servers: ["redis://localhost"] },';
   const { exitCode, all } = await replay({ fields, sell: sale });
