@@ -1,12 +1,11 @@
 import { conformanceSuite } from 'bisim/vitest';
 import { describe, expect, it } from 'vitest';
 import { closed, fail } from '../src/breaker.ts';
-import { breaker } from './breakerBinding.ts';
 
 it('stays closed after one failure', () => {
   expect(fail(closed)?.open).toBe(false);
 });
 
 describe('conformance', () => {
-  conformanceSuite(breaker, { traces: ['failures'], timeoutMs: 600_000 });
+  conformanceSuite('./breakerBinding.ts', { traces: ['failures'], timeoutMs: 600_000 });
 });
