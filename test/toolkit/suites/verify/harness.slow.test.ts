@@ -275,7 +275,7 @@ describe.skipIf(!hasJava)('a harness', () => {
 
   it('is stopped by Ctrl-C', { tags: 'full' }, async () => {
     const environment = await writeHarness(`concurrent: true, ${endlessRun}`);
-    const child = project.start(['verify', ...onlyHarness(3)], environment);
+    const child = project.start(['verify', '--verbose', ...onlyHarness(3)], environment);
     child.stderr!.on('data', (text: Buffer) => {
       if (text.includes('blocking') && !child.killed) child.kill('SIGINT');
     });
