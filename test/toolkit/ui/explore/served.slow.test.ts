@@ -229,11 +229,12 @@ async function runVitest({ root }: ToyProject): Promise<string[]> {
     'node_modules/vitest/vitest.mjs',
     'run',
     '--reporter=json',
+    '--outputFile=tests.json',
     '--maxWorkers=1',
     '--no-isolate',
   ];
-  const { stdout } = await waitForExit(spawn(process.execPath, args, { cwd: root }));
-  const { testResults } = JSON.parse(stdout) as {
+  await waitForExit(spawn(process.execPath, args, { cwd: root }));
+  const { testResults } = JSON.parse(readFileSync(join(root, 'tests.json'), 'utf8')) as {
     testResults: {
       name: string;
       message: string;
