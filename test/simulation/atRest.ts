@@ -12,6 +12,7 @@ import type { NodeEntry } from '../../src/services/region/regionConfig.ts';
 import { writeTokens } from '../../src/services/replica/deduplicationTable.ts';
 import { Replica } from '../../src/services/replica/replica.ts';
 import { LogFile } from '../../src/storage/log/logFile.ts';
+import { configuredGroupsMax } from '../../src/storage/placement.ts';
 import { isScratchFile } from '../../src/storage/scratchFiles.ts';
 import type { Until } from './events.ts';
 import type { Machine } from './machine.ts';
@@ -134,6 +135,13 @@ function unfinishedCopy({ node }: Machine): Problem {
   return isIdle ? undefined : 'counts copies that do not exist';
 }
 
+function orphanedItems({ node, itemEngine }: Machine): Problem {
+  const group = itemEngine.storedGroups.find(
+    (each) => each > configuredGroupsMax && !node!.replicas.has(each),
+  );
+  return group === undefined ? undefined : `keeps the items of group ${group} without a replica`;
+}
+
 function unfinishedWork(region: SimulatedRegion): Problem {
   const wrongRoute = region.metadata?.wrongRoute;
   if (wrongRoute !== undefined) return `the metadata service ${wrongRoute}`;
@@ -152,6 +160,7 @@ export async function checkAtRest(
     problem =
       firstProblem(region, reportedProblem) ??
       firstProblem(region, unfinishedCopy) ??
+      firstProblem(region, orphanedItems) ??
       (hasOnlyMembers(region) ? undefined : 'a replica that is no member is never deleted') ??
       region.pendingChecks.map((check) => check()).find((each) => each !== undefined) ??
       (hasEndpoints ? undefined : (unfinishedWork(region) ?? activity));

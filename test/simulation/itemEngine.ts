@@ -6,9 +6,15 @@
  * survives either whole or not at all.
  */
 import { MemoryLevel } from 'memory-level';
-import { groupOf, groupsUntil, keyOf, receiptRange } from '../../src/storage/items/itemCodec.ts';
+import {
+  groupOf,
+  groupsFrom,
+  groupsUntil,
+  keyOf,
+  receiptRange,
+} from '../../src/storage/items/itemCodec.ts';
 import type { Engine } from '../../src/storage/items/itemStore.ts';
-import { hasKeyHash, itemKeyPrefix } from '../../src/storage/placement.ts';
+import { configuredGroupsMax, hasKeyHash, itemKeyPrefix } from '../../src/storage/placement.ts';
 import { stallPollUs, syncTimeUs } from './processDisk.ts';
 import type { DiskState } from './processDisk.ts';
 import type { SimulatedProcess } from './simulatedProcess.ts';
@@ -53,6 +59,7 @@ export class SimulatedItemEngine {
   /** Keys are stored as latin1 text, which sorts in the order of their bytes. */
   readonly #durable = new Map<string, Buffer>();
   #corrupted: { readonly key: string; readonly value: Buffer } | undefined;
+  readonly #corruptedGroups = new Set<number>();
   /** The changes since the last sync. */
   #unsynced: Change[] = [];
   /** For each of the latest durable changes, the values that it replaced. */
@@ -76,6 +83,13 @@ export class SimulatedItemEngine {
     return copy;
   }
 
+  /** The groups whose items have not been removed. */
+  get storedGroups(): number[] {
+    return [...this.copy().#durable.keys()]
+      .filter((key) => key.startsWith(textOf(groupsFrom)))
+      .map((key) => groupOf(Buffer.from(key, 'latin1')));
+  }
+
   /** Flips a bit in a random stored value, and returns the group that the value belongs to. */
   corruptValue(
     random: SeededRandom,
@@ -92,6 +106,7 @@ export class SimulatedItemEngine {
     if (value.length > 0) value[random.below(value.length)]! ^= 1 << random.below(8);
     this.#durable.set(textOf(key), value);
     this.#corrupted = { key: textOf(key), value };
+    this.#corruptedGroups.add(groupOf(key));
     void this.#level?.put(key, value);
     return groupOf(key);
   }
@@ -111,6 +126,12 @@ export class SimulatedItemEngine {
   /** Whether a fault has ever corrupted one of its values. */
   get wasCorrupted(): boolean {
     return this.#corrupted !== undefined;
+  }
+
+  /** A group of a table reads the keys of the group from which it has split, so those count as one. */
+  wasCorruptedIn(group: number): boolean {
+    if (group <= configuredGroupsMax) return this.#corruptedGroups.has(group);
+    return this.#corruptedGroups.values().some((each) => each > configuredGroupsMax);
   }
 
   /** Whether the last corrupted value is still in the synced data. */

@@ -93,7 +93,8 @@ export class ScrubRunner {
     const { machines } = this.#region;
     // A corrupt item may go unnoticed until another disk has been damaged.
     const isDamaged = (machine: Machine | undefined): boolean =>
-      machine !== undefined && (machine.isDiskDamaged || machine.itemEngine.wasCorrupted);
+      machine !== undefined &&
+      (machine.isDiskDamaged || machine.itemEngine.wasCorruptedIn(result.group));
     const hasFalsePositive = result.copies.some(({ state, node }) => {
       // `unjudged` means that the copies differ, and the scrub cannot tell which one is wrong.
       if (state === 'unjudged') return !machines.values().some(isDamaged);

@@ -1,4 +1,4 @@
-/** What may go on beside the clients of a generated run. None of it is a fault, or excuses a check. */
+/** The background activities of a generated run. None of them is a fault. */
 import { defaultSplitBytes } from '../../../src/services/control/splits/autoSplitter.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { configuredGroupsMax } from '../../../src/storage/placement.ts';
@@ -38,7 +38,10 @@ const dedicatedReplicas = ({ machines }: SimulatedRegion): Replica[] =>
     .flatMap(({ node }) => [...node!.replicas.values()])
     .filter(({ group, hasItems }) => group > configuredGroupsMax && hasItems);
 
-/** A table with groups of its own is created, written and deleted. Nothing of it may remain. */
+/**
+ * A table with groups of its own is created, written and deleted. Its groups need not make progress
+ * during an outage, but nothing of them may remain afterwards.
+ */
 const tableChurn: Start = (region, isOver) => {
   const keptTables = new Set(dedicatedReplicas(region).map(({ calls }) => calls.range?.table));
   region.keptGroups = region.groups;

@@ -54,7 +54,7 @@ export type Action =
 /** An action, or a lasting fault with its target, such as `diskHung leader`. */
 export type StepName = Action | `${LastingKind} ${Target}`;
 
-/** What goes on beside the clients: see background.ts. */
+/** The background activities: see background.ts. */
 export type Background = 'lastRelease' | 'tableChurn' | 'autoSplits';
 
 export interface Plan extends Setting {
