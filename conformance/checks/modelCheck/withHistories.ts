@@ -14,12 +14,15 @@ export async function withHistories(
   const { failure, isConfirmed } = histories;
   const isUnconfirmed =
     failure.verdict === 'violation' && !isConfirmed && context.options.checker !== 'engine';
+  const doubt = context.options.signal?.aborted
+    ? 'TLC was interrupted before it confirmed this trace'
+    : 'TLC could not evaluate the steps of this trace';
   const search = { ...passed.search, ...failure, checker: 'engine' as const, coverage: [] };
   const named = await withHandlers(await withConstantArguments({ search }, context), context);
   return {
     ...outcome,
     ...named,
-    notes: isUnconfirmed ? [...notes, 'TLC could not evaluate the steps of this trace'] : notes,
+    notes: isUnconfirmed ? [...notes, doubt] : notes,
     ...(isConfirmed && { foundBy: 'engine' }),
   };
 }
