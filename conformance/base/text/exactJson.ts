@@ -57,11 +57,14 @@ export function withExactIntegers(text: string): string {
   });
 }
 
+/** V8 skips through a text only for a pattern whose first characters are spelt out. */
+const sixteenDigits = /\d[\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.]{8}/;
+
 /**
- * Matches a number that may lose precision: sixteen digits, with or without a decimal point, or a
- * possible exponent. It may also match inside strings.
+ * Whether the text may have a number that loses precision: sixteen digits, with or without a decimal
+ * point, or a possible exponent. It also looks inside strings. One pattern for both takes thrice as long.
  */
-const mayLosePrecision = /\d[\d.]{15}|\d[eE]/;
+const mayLosePrecision = (text: string): boolean => sixteenDigits.test(text) || /\d[eE]/.test(text);
 
 /**
  * Rewrites the numbers of a history, which may contain fractions. `lost` is the first number that
@@ -69,7 +72,7 @@ const mayLosePrecision = /\d[\d.]{15}|\d[eE]/;
  * the caller must reject the text.
  */
 export function withExactNumbers(text: string): { text: string; lost?: string } {
-  if (!mayLosePrecision.test(text)) return { text };
+  if (!mayLosePrecision(text)) return { text };
   let lost: string | undefined;
   const exact = replaceNumbers(text, (token) => {
     const largeDigits = largeInteger(token);
@@ -85,9 +88,9 @@ export function withExactNumbers(text: string): { text: string; lost?: string } 
  * otherwise `{"#decimal": "…"}`.
  */
 export function withExactValues(text: string): string {
-  if (!mayLosePrecision.test(text)) return text;
+  if (!mayLosePrecision(text)) return text;
   return replaceNumbers(text, (token) => {
-    if (!mayLosePrecision.test(token) || !decimalPattern.test(token)) return undefined;
+    if (!mayLosePrecision(token) || !decimalPattern.test(token)) return undefined;
     if (Number.isSafeInteger(Number(token)) && isExact(token)) return undefined;
     return `{"${/[.eE]/.test(token) ? '#decimal' : '#bigint'}":"${token}"}`;
   });
@@ -135,10 +138,13 @@ export function mayRepeatKeys(text: string, parsed: unknown): boolean {
   for (let at = text.indexOf(':'); at !== -1; at = text.indexOf(':', at + 1))
     if (text.charCodeAt(at - 1) <= quote) count += 1; // A quote or white space ends a key.
   for (const open = [parsed ?? {}]; open.length > 0 && count > 0;) {
-    const value = open.pop()!;
-    const parts: unknown[] = Object.values(value);
-    if (!Array.isArray(value)) count -= parts.length;
-    for (const part of parts) if (typeof part === 'object' && part !== null) open.push(part);
+    const value = open.pop() as Record<string, unknown>;
+    const isArray = Array.isArray(value);
+    for (const key in value) {
+      const part = value[key];
+      if (!isArray) count -= 1;
+      if (typeof part === 'object' && part !== null) open.push(part);
+    }
   }
   return count > 0;
 }
