@@ -111,17 +111,16 @@ function buildOutcome(
     seed: flags.seed,
     ...distinctCounts(traces),
     files: [...written],
-    traces: flags.out === undefined && search.verdict === 'ok' ? traces.map(toReportSteps) : [],
+    // Formatting these takes longer than writing the trace file, and only JSON needs them.
+    get traces() {
+      return reportedTraces(result, flags);
+    },
     ...(search.falseConjunct && { falseConjunct: search.falseConjunct }),
     prints: [...search.prints],
     warnings: warnings.map(modelWarningText),
     jar: result.jar.path,
     seconds: search.seconds,
   };
-  if (search.trace)
-    report.traces.push(
-      counterexampleSteps(search).map(({ args = [], ...step }) => ({ ...step, args: [...args] })),
-    );
   const failures = failuresOf(report.spec, result, originOf(files));
   const failureText = failures.map((each) => `${problemText(each)}\n`).join('');
   const saved = written.length > 0 ? `written: ${flags.out}\n` : '';
@@ -137,6 +136,17 @@ function buildOutcome(
     ...(search.trace && { page: counterexamplePage(failures, report) }),
     cases: [reportCase(report, [...failures, ...warnings])],
   };
+}
+
+function reportedTraces(
+  { search, traces }: ModelResult,
+  { out }: SimulateFlags,
+): SimulateReport['traces'] {
+  if (search.trace)
+    return [
+      counterexampleSteps(search).map(({ args = [], ...step }) => ({ ...step, args: [...args] })),
+    ];
+  return out === undefined && search.verdict === 'ok' ? traces.map(toReportSteps) : [];
 }
 
 /** The traces of one simulation share a table of values, so equal states have equal rows. */
