@@ -83,6 +83,7 @@ export class TlcReader {
   #succeeded = false;
   #finished = false;
   #isSimulation = false;
+  #checksLiveness = false;
   #hasSimulated = false;
   #hasDepthFirstStatistics = false;
   #serverDone = false;
@@ -265,6 +266,9 @@ export class TlcReader {
       case code.depth:
         this.#counts.depth = parseCount(depthPattern.exec(text)?.[1]);
         break;
+      case code.impliedTemporal:
+        this.#checksLiveness = true;
+        break;
       case code.temporal:
         this.#phase = 'liveness';
         this.#reportProgress();
@@ -347,7 +351,8 @@ export class TlcReader {
 
   #reportProgress(): void {
     const { depth, generated, distinct, queue } = this.#counts;
-    this.#onProgress?.({ phase: this.#phase, depth, generated, distinct, queue });
+    const liveness = this.#checksLiveness && { checksLiveness: true as const };
+    this.#onProgress?.({ phase: this.#phase, depth, generated, distinct, queue, ...liveness });
   }
 }
 

@@ -97,6 +97,8 @@ export interface TlcProgress {
   readonly checker?: 'engine';
   /** TLC's current phase. In a simulation, `distinct` and `queue` are not counted, and stay 0. */
   readonly phase: 'search' | 'liveness' | 'simulation' | 'sampling' | 'audit' | 'histories';
+  /** Set in the reports of TLC if the model has temporal properties. */
+  readonly checksLiveness?: true;
   readonly depth: number;
   readonly generated: number;
   readonly distinct: number;

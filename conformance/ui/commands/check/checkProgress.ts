@@ -1,8 +1,7 @@
 /**
  * Shows the progress of searches on stderr: depth, distinct states, states per second, queue length
- * and estimated time left. An estimate is shown only while the queue shrinks, because a growing
- * queue predicts nothing, or if the engine has already counted the states. TLC 1.7 reports only once
- * a minute, so between reports only the elapsed time changes.
+ * and estimated time left. TLC 1.7 reports only once a minute, so between reports only the elapsed
+ * time changes.
  *
  * Invariant: a rate or an estimate comes from two samples of one search by one checker.
  */
@@ -25,22 +24,19 @@ const tickMs = 1_000;
 const sampleGapSecondsMin = 0.25;
 
 /**
- * Estimates the remaining time from the latest rate: of new states if their `total` is known, and
- * otherwise that at which the queue shrank. The result is empty if there is no such rate.
+ * Estimates the remaining time from the latest rate at which states were expanded. That needs their
+ * `total`, because a queue that shrinks may grow again. With temporal properties, the search for
+ * cycles may take many times as long as the states, so there is no estimate either.
  */
 export function formatEstimate(samples: readonly ProgressSample[], total?: number): string {
   const last = samples.at(-1);
   const previous = samples.at(-2);
-  if (last === undefined || previous === undefined || last.phase !== 'search') return '';
-  const timeFor = (remaining: number, done: number): string =>
-    `about ${formatElapsed((remaining / done) * (last.at - previous.at))} left`;
-  if (total !== undefined && last.distinct < total && last.distinct > previous.distinct)
-    return timeFor(total - last.distinct, last.distinct - previous.distinct);
-  // An empty queue does not mean that the search is nearly done: a narrow search can continue like
-  // that indefinitely.
-  if (last.queue === 0) return '';
-  if (last.queue >= previous.queue) return 'no estimate (the queue grows)';
-  return timeFor(last.queue, previous.queue - last.queue);
+  if (last === undefined || previous === undefined || total === undefined) return '';
+  if (last.phase !== 'search' || last.checksLiveness || last.distinct > total) return '';
+  const expanded = ({ distinct, queue }: ProgressSample): number => distinct - queue;
+  const perSecond = (expanded(last) - expanded(previous)) / (last.at - previous.at);
+  const remaining = total - expanded(last);
+  return perSecond > 0 && remaining > 0 ? `about ${formatElapsed(remaining / perSecond)} left` : '';
 }
 
 export function formatElapsed(totalSeconds: number): string {
@@ -93,6 +89,8 @@ function withSample(samples: readonly ProgressSample[], sample: ProgressSample):
   const last = samples.at(-1);
   if (!last || last.checker !== sample.checker || last.generated > sample.generated)
     return [sample];
+  // When TLC begins to check liveness, it has no new counts.
+  if (sample.phase === 'liveness') return samples.with(-1, { ...last, phase: sample.phase });
   const previous = samples.findLast(({ at }) => sample.at - at >= sampleGapSecondsMin);
   return previous ? [previous, sample] : [sample];
 }

@@ -44,17 +44,17 @@ describe('the time estimate', () => {
   it.each([
     [[], ''],
     [[sample(60, 100)], ''],
-    [[sample(60, 100), sample(120, 150)], 'no estimate (the queue grows)'],
-    [[sample(60, 100), sample(120, 100)], 'no estimate (the queue grows)'],
-    [[sample(60, 400), sample(120, 300)], 'about 3 min left'],
-    [[sample(60, 400), sample(120, 0)], ''],
+    [[sample(60, 400), sample(120, 400)], 'about 3 min left'],
+    [[sample(60, 400), sample(120, 3_400)], 'about 7 min left'],
+    [[sample(60, 400), sample(120, 6_400)], ''],
+    [[sample(60, 400), sample(120, 400, { checksLiveness: true })], ''],
   ])('of %j is: %s', (samples, text) => {
-    expect(formatEstimate(samples)).toBe(text);
+    expect(formatEstimate(samples, 29_600)).toBe(text);
   });
 
-  it('is shown next to depth, states, speed and queue length', () => {
+  it('is not shown unless the number of states is known, although the queue shrinks', () => {
     expect(progressText([sample(60, 400), sample(120, 300)], 130)).toBe(
-      'TLC, depth 9, 12,000 distinct states, 1,000 states/s, 300 on the queue, about 3 min left, 2 min',
+      'TLC, depth 9, 12,000 distinct states, 1,000 states/s, 300 on the queue, 2 min',
     );
     expect(progressText([sample(60, 4, { phase: 'liveness' })], 61)).toContain('checking liveness');
     expect([formatElapsed(5), formatElapsed(500), formatElapsed(50_000)]).toEqual([
@@ -109,6 +109,11 @@ describe('the progress of a check', () => {
       'TLC',
     ]);
     expect(lines.map((line) => /states\/s|left/.test(line))).toEqual([false, true, false, false]);
+  });
+
+  it('keeps the rate when TLC repeats its counts before it checks liveness', () => {
+    const lines = linesFor(sample(10, 5), sample(20, 7), sample(20, 7, { phase: 'liveness' }));
+    expect(lines.at(-1)).toContain('1,000 states/s, 7 on the queue, checking liveness');
   });
 
   it('measures TLC against the states that the engine found', () => {
