@@ -34,6 +34,8 @@ export interface ModelSource extends SpecSource {
   readonly withTemporal?: boolean;
   /** Without `withTemporal`: checks the safety formulas inside the temporal properties. */
   readonly withNestedSafety?: boolean;
+  /** An operator that needs Java or a host is refused only when it is evaluated. */
+  readonly refusesLate?: boolean;
   /** Bypasses the cache, which hundreds of programs that run once would only fill. */
   readonly isSingleUse?: boolean;
   /** Finds successors in the order in which TLC does. */
@@ -90,6 +92,7 @@ export async function loadProgram(source: ModelSource): Promise<Program> {
     String(source.inTlcOrder === true),
     String(source.withTemporal === true),
     String(source.withNestedSafety === true),
+    String(source.refusesLate === true),
   ]);
   const cache = new Cache({ warn: () => undefined });
   const isCacheable = source.actions === undefined && source.isSingleUse !== true;

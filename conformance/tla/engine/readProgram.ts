@@ -162,6 +162,7 @@ export async function readProgram(
       hasHost: host !== undefined,
       withTemporal: source.withTemporal === true,
       withNestedSafety: source.withNestedSafety === true,
+      refusesLate: source.refusesLate === true,
       inTlcOrder: source.inTlcOrder === true,
       replacements,
       tracksPosition,

@@ -346,6 +346,7 @@ export interface WriteOptions {
   /** Also compiles the temporal formulas. A program with a host always has them. */
   readonly withTemporal?: boolean;
   readonly withNestedSafety?: boolean;
+  readonly refusesLate?: boolean;
   /** Finds successors in the order in which TLC does. */
   readonly inTlcOrder?: boolean;
   /** The definitions that a variant of the spec replaces. */
@@ -407,6 +408,7 @@ export function writeProgram(
   const formulas = readBehaviour(reader, cfg, options.hasHost, withTemporal);
   const behaviour = options.withNestedSafety ? withNestedSafety(formulas) : formulas;
   c.hasHost = options.hasHost;
+  c.refusesLate = options.refusesLate === true;
   c.isInTlcOrder =
     options.inTlcOrder === true ||
     options.hasHost ||

@@ -152,7 +152,7 @@ export class Calls {
   }
 
   isStandard(operator: Operator): boolean {
-    return isStandard(operator.name, operator.module) || (this.#c.hasHost && isJavaOnly(operator));
+    return isStandard(operator.name, operator.module) || isJavaOnly(operator);
   }
 
   parameter(term: Extract<Term, { id: string; args: readonly Term[] }>, scope: Scope): string {

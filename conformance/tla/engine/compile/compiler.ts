@@ -21,7 +21,7 @@ import { hasLazyFilter, markedLazy } from './lazySets.ts';
 import type { MemoSites } from './memoSites.ts';
 import type { Branches } from './probes.ts';
 import { rootScope, type Substitution, type Scope } from './scope.ts';
-import { rejectPlaceholder } from './standard.ts';
+import { compileRefusal, isJavaOnly } from './standard.ts';
 
 /** The spec's variables, and the values that its cfg assigns. */
 export interface Declared {
@@ -215,6 +215,9 @@ export class Compiler {
    */
   hasHost = false;
 
+  /** Without a host: whether an operator that needs one is refused only when it is evaluated. */
+  refusesLate = false;
+
   /**
    * Set if the program evaluates temporal formulas on a given lasso: a behaviour that ends in a
    * loop.
@@ -251,7 +254,8 @@ export class Compiler {
         if (scope.at === undefined) throw new UnsupportedError('@ outside of EXCEPT', term.span);
         return scope.at;
       case 'call':
-        if (!this.hasHost) rejectPlaceholder(term.operator, term.span);
+        if (!this.hasHost && isJavaOnly(term.operator))
+          return compileRefusal(this, term.operator, term.span);
         return this.calls.call(term.operator, term.args, scope);
       case 'let':
         return this.value(term.body, this.calls.bindDefinitions(term, scope));

@@ -3,6 +3,7 @@
 // Operators with side effects need a host: an object that gives the spec files, environment
 // variables and output.
 
+import { lineText } from '../../modules/origin.ts';
 import type { Span } from '../../spec/syntax.ts';
 import { replacementPrefix } from '../../tlc/javaDefinitions.ts';
 import { placeholderArity } from '../../tlc/placeholders.ts';
@@ -146,12 +147,11 @@ export const isVolatile = (operator: Operator): boolean =>
 export const isRandomElement = ({ name, module }: Operator): boolean =>
   module === 'TLC' && unqualifiedName(name) === 'RandomElement';
 
-export function rejectPlaceholder(operator: Operator, at: Span): void {
-  if (isJavaOnly(operator))
-    throw new UnsupportedError(
-      `${unqualifiedName(operator.name)} of module ${operator.module}`,
-      at,
-    );
+/** Refuses an operator that `isJavaOnly`, at once or when the code runs. */
+export function compileRefusal(c: Compiler, { name, module }: Operator, at: Span): string {
+  const what = `${unqualifiedName(name)} of module ${module}`;
+  if (!c.refusesLate) throw new UnsupportedError(what, at);
+  return `throwUnsupported(${c.literal(string(`${what} (${lineText(at)})`))})`;
 }
 
 function compileHostCall(
@@ -202,7 +202,7 @@ export function compileStandardOperator(
   const { name, module, span } = operator;
   const compiledHostCall = c.hasHost ? compileHostCall(c, operator, args, scope) : undefined;
   if (compiledHostCall !== undefined) return compiledHostCall;
-  rejectPlaceholder(operator, span);
+  if (isJavaOnly(operator)) return compileRefusal(c, operator, span);
   const unqualified = unqualifiedName(name);
   const value = infiniteSetNames[`${module}.${unqualified}`];
   if (value !== undefined) return value;

@@ -19,5 +19,6 @@ export {
   vacuousLivenessGap,
   type TemporalViolation,
 } from '../temporal/temporalCheck.ts';
+export type { LabelledGraph } from '../temporal/labelledGraph.ts';
 export { profileStates } from '../variableProfile.ts';
 export { Variants, type Variant } from '../variants.ts';

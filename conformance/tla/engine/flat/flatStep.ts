@@ -82,6 +82,26 @@ export class FlatStep {
     }
   }
 
+  /** Makes a stored state the next one. */
+  loadNext(states: RecordSet, index: number): void {
+    this.undo();
+    const { wordCount, bitSlots, bitValues, slotVariableBits } = this.layout;
+    const { codes, words, currentWords } = this;
+    const record = this.#record;
+    record.length = 0;
+    states.read(index, record);
+    unpackBits(record.items, record.length, words, wordCount);
+    for (let i = 0; i < wordCount; i++) {
+      for (let rest = words[i]! ^ currentWords[i]!; rest !== 0; rest &= rest - 1) {
+        const position = 32 * i + 31 - Math.clz32(rest & -rest);
+        const slot = bitSlots[position]!;
+        if (codes[2 * slot + 1] === codes[2 * slot]) this.changedSlots[this.changedCount++] = slot;
+        codes[2 * slot + 1]! ^= bitValues[position]!;
+        this.changedMask |= slotVariableBits[slot]!;
+      }
+    }
+  }
+
   /** Changes the next state by `writes[start..end)`, which name no slot twice. See `appendWrites`. */
   apply(writes: Int32Array, start: number, end: number): void {
     this.clock++;

@@ -100,6 +100,7 @@ export class SearchMemo {
   #nextRoot = 0;
   /** Undefined until it is needed. A failure may be a stack overflow, so it discards the memo too. */
   #memo: Memo | undefined;
+  #stateCount = 0;
   #startedAt = 0;
   #wideCount = 0;
   #missesToRebuild = firstMissesToRebuild;
@@ -135,9 +136,8 @@ export class SearchMemo {
   /** Returns `Successors.found` for the current state, or undefined if the plain program must expand it. */
   findSuccessors(): Int32List | undefined {
     const statistics = this.#statistics;
-    if (statistics.failures > this.#policy.failuresMax) return undefined;
-    if (statistics.states % statesPerReview === 0) this.#review();
-    const memo = (this.#memo ??= this.#start());
+    const memo = this.#memoForState();
+    if (memo === undefined) return undefined;
     const { misses } = memo.projections.trees;
     try {
       memo.successors.find(this.#nextRoot);
@@ -151,6 +151,13 @@ export class SearchMemo {
       this.#functions['useNextState']!();
     statistics.states++;
     return memo.successors.found;
+  }
+
+  /** Takes the place of `findSuccessors` if the steps are known. Returns whether the memo is in use. */
+  beginState(): boolean {
+    const memo = this.#memoForState();
+    if (memo?.hasNextState === false) this.#functions['useNextState']!();
+    return memo !== undefined;
   }
 
   /** After `findSuccessors`, evaluates a predicate on the present step: 0, 1 or `undecided`. */
@@ -172,6 +179,12 @@ export class SearchMemo {
       this.#countFailure(error);
       return undefined;
     }
+  }
+
+  #memoForState(): Memo | undefined {
+    if (this.#statistics.failures > this.#policy.failuresMax) return undefined;
+    if (this.#stateCount++ % statesPerReview === 0) this.#review();
+    return (this.#memo ??= this.#start());
   }
 
   #wideLeaves(): boolean[] {

@@ -17,7 +17,7 @@ import {
   type MemoStatistics,
 } from '../memo/searchMemo.ts';
 import type { Program, State } from '../program.ts';
-import type { TemporalCheck } from '../temporal/temporalCheck.ts';
+import type { LabelledGraph } from '../temporal/labelledGraph.ts';
 import type { Value } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
 import { PropertyCache } from './propertyCache.ts';
@@ -47,7 +47,8 @@ export interface ExpanderOptions {
   readonly checkDeadlock: boolean;
   readonly group: readonly Permutation[] | undefined;
   readonly memo: MemoOptions | undefined;
-  readonly temporalCheck?: TemporalCheck | undefined;
+  /** Receives the steps, for the check of temporal properties. */
+  readonly graph?: LabelledGraph | undefined;
   /** Receives twice the action of each step that is generated, plus 1 if its state is new. */
   readonly stepLog?: Int32List;
   /** Called after a state was stored. An initial state has the parent and the action -1. */
@@ -127,8 +128,7 @@ export class Expander {
     this.#actionProperties = bind('steps');
     this.#constraints = bind('constraints');
     this.#actionConstraints = bind('stepConstraints');
-    this.#labeller =
-      options.temporalCheck && new StepLabeller(program, options.temporalCheck, step, memo);
+    this.#labeller = options.graph && new StepLabeller(program, options.graph, step, memo);
   }
 
   /** The state that is being expanded. Empty while the initial states are found. */
@@ -166,6 +166,11 @@ export class Expander {
     if (this.#options.checkDeadlock && !this.#hasSuccessor)
       this.#options.onViolation({ verdict: 'deadlock', lastStoredIndex: index });
     this.#labeller?.finishState(index, this.#isMemoized);
+  }
+
+  /** Call this after the last state has been expanded. */
+  *completeGraph(): Generator<void, void> {
+    if (this.#labeller) yield* this.#labeller.labelCycles(this.#tables.states);
   }
 
   #visitWrites({ items, length }: Int32List): void {

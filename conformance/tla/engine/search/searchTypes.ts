@@ -2,6 +2,7 @@
 
 import type { MemoPolicy, MemoStatistics } from '../memo/searchMemo.ts';
 import type { NextAction, State } from '../program.ts';
+import type { LabelledGraph } from '../temporal/labelledGraph.ts';
 import type { TemporalVerdict } from '../temporal/temporalCheck.ts';
 import type { Value } from '../value/value.ts';
 import type { FoundStates } from '../variableProfile.ts';
@@ -86,6 +87,8 @@ export interface StoredSearch extends Required<ReachedStates> {
   actionSources(): readonly (readonly number[])[];
   /** The steps that the plain program takes, whatever the search took. */
   stepsFrom(index: number): StoredStep[];
+  /** The steps with the values of the temporal atoms. Undefined without temporal properties. */
+  labelledGraph(): LabelledGraph | undefined;
   /** The fraction of its memory limit that the search uses. */
   memoryShare(): number;
 }

@@ -65,6 +65,12 @@ export class Alphabet {
     return (this.words[letter * this.width + (atom >> 5)]! & (1 << atom)) !== 0;
   }
 
+  /** Copies the letter's bit set into `bits`. */
+  read(letter: number, bits: Int32Array): void {
+    const { width, words } = this;
+    for (let i = 0; i < width; i++) bits[i] = words[letter * width + i]!;
+  }
+
   holdsAny(letter: number, atoms: Int32Array): boolean {
     const { width, words } = this;
     for (let i = 0; i < width; i++) if ((words[letter * width + i]! & atoms[i]!) !== 0) return true;

@@ -21,6 +21,10 @@ export class ChunkedList {
     return this.#chunks[index >> chunkBits]![index & offsetMask]!;
   }
 
+  set(index: number, value: number): void {
+    this.#chunks[index >> chunkBits]![index & offsetMask] = value;
+  }
+
   push(value: number): void {
     const index = this.length;
     if ((index & offsetMask) === 0) this.#addChunk();

@@ -154,3 +154,17 @@ export class ComponentSearch {
     this.#pathLength = frame;
   }
 }
+
+/** For each state, a positive number that identifies its component, or 0 if it is alone in that. */
+export function* findCycles(graph: LabelledGraph): Generator<void, Int32Array> {
+  const components = graph.memory.integers(graph.stateCount);
+  const search = new ComponentSearch(graph);
+  for (let event = search.advance(); event !== 'done'; event = search.advance()) {
+    const { stack, start, end } = search;
+    if (event === 'paused') yield;
+    else if (end - start > 1)
+      for (let i = start; i < end; i++) components[stack[i]!] = stack[start]! + 1;
+  }
+  search.release();
+  return components;
+}

@@ -65,6 +65,11 @@ export class LabelledGraph {
     return this.#steps.get((step << 1) | 1) >> 1;
   }
 
+  /** The step must not be merged. */
+  setLetter(step: number, letter: number): void {
+    this.#steps.set((step << 1) | 1, letter << 1);
+  }
+
   isMerged(step: number): boolean {
     return (this.#steps.get((step << 1) | 1) & 1) !== 0;
   }
