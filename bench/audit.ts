@@ -4,9 +4,9 @@
  * with 1 if an audit finds a difference or fails.
  *
  * Usage: npm run bench -- audit (FOLDER | MODEL.cfg)... [--states 3000] [--seconds 10]
- *          [--workers 1] [--library FOLDER] [--liveness]
+ *          [--workers 1] [--library FOLDER]
  *
- * `--liveness` also audits the models with temporal properties, without those properties.
+ * A model with temporal properties is audited only if its search ends within those bounds.
  */
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -48,7 +48,6 @@ const { positionals, values: flags } = parseArgs({
     seconds: { type: 'string', default: '10' },
     workers: { type: 'string', default: '1' },
     library: { type: 'string', multiple: true, default: [] },
-    liveness: { type: 'boolean', default: false },
   },
 });
 const limits = { timeoutMs: 300_000, memoryMb: 2_048, signal: new AbortController().signal };
@@ -74,6 +73,7 @@ async function searchWithinBounds(
       ...limits,
       stallMs: durationMs,
       checkDeadlock,
+      checksTemporal: true,
       workers: Number(flags.workers),
       onStart: (search) => (stored = search),
       onProgress: (distinct) => {
@@ -83,7 +83,7 @@ async function searchWithinBounds(
     });
     return verdict === 'ok' ? stored : undefined;
   } catch (error) {
-    if (error === boundReached) return stored;
+    if (error === boundReached && stored!.labelledGraph() === undefined) return stored;
     throw error;
   }
 }
@@ -98,21 +98,21 @@ async function tryAudit(cfgPath: string): Promise<Trial> {
   const source = { module, libraryPaths, cfgText: formatCfg(cfg), isSingleUse: true };
   const obstacle = await findObstacleInSpec(source);
   if (obstacle !== undefined) return unsuitable(obstacle);
-  const program = await loadProgram(source);
-  const { temporal } = program.behaviour;
-  if (temporal.length > 0 && !flags.liveness) return unsuitable('temporal properties');
+  const program = await loadProgram({ ...source, withTemporal: true });
+  if (program.behaviour.temporal.length > 0 && cfg.view !== undefined)
+    return unsuitable('temporal properties under a VIEW');
   const checksDeadlock = cfg.checkDeadlock ?? true;
   const search = await searchWithinBounds(program, checksDeadlock);
   if (search === undefined) return unsuitable('the engine finds a violation');
-  const properties = cfg.properties.filter((name) => !temporal.includes(name));
-  const model = { module, libraryPaths, cfg: formatCfg({ ...cfg, properties }) };
+  const model = { module, libraryPaths, cfg: source.cfgText };
   const auditor = new Auditor({ ...model, ...limits }, search.variables);
   const { status, states, steps, reason } = await auditSearch(search, auditor, {
     ...limits,
     checksDeadlock,
   });
   await auditor.close();
-  return { status, detail: reason ?? `${states} of ${search.size} states, ${steps} steps` };
+  const scope = `${states} of ${search.size} states, ${steps} steps`;
+  return { status, detail: reason ?? (search.labelledGraph() ? `${scope}, liveness` : scope) };
 }
 
 const cfgs = positionals.flatMap((path) =>

@@ -101,12 +101,15 @@ export async function confirmWithTlc(
 ): Promise<TlcResult | undefined> {
   const tlc =
     (found.trace?.length ?? 0) <= stepsMax ? await followTrace(found, options) : undefined;
-  const isConclusive =
-    tlc?.verdict === 'violation' ? tlc.kind !== 'liveness' : tlc?.verdict === 'ok';
-  return isConclusive ? tlc : undefined;
+  if (tlc?.verdict !== 'violation') return tlc?.verdict === 'ok' ? tlc : undefined;
+  if (tlc.kind !== 'liveness') return tlc;
+  if (found.kind !== 'liveness') return undefined;
+  // TLC does not name a temporal property, and warns of the constraint.
+  const { property = '', message = '' } = found;
+  return { ...tlc, property, message, warnings: [] };
 }
 
-type FoundTrace = Pick<TlcResult, 'kind' | 'property' | 'trace'>;
+type FoundTrace = Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace'>;
 type FollowOptions = TlcQueryOptions & Pick<TlcOptions, 'timeoutMs' | 'memoryMb'>;
 
 /**

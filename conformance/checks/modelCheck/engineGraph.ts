@@ -95,6 +95,8 @@ export class GraphRecorder {
   readonly #nodes: RowIndex;
   readonly #sourceRow: Int32Array;
   readonly #marker: PendingLabel = { label: { action: boundMarker, args: [] } };
+  /** An audit expands some states again, which must not be recorded. */
+  #isFinished = false;
 
   /** `crossesBound` has the meaning that it has for `wrap`. */
   constructor(original: Program, model: PreparedModel, crossesBound: boolean) {
@@ -114,12 +116,17 @@ export class GraphRecorder {
           onState();
         }),
       // These actions are not those of TLC's coverage, so all steps count as one action's.
-      step: (current, onState) => this.#expand(current, () => onState(0)),
+      nextActions: original.nextActions.slice(0, 1).map((first) => ({ ...first, name: '' })),
+      step: (current, onState) => {
+        if (this.#isFinished) original.step(current, () => onState(0));
+        else this.#expand(current, () => onState(0));
+      },
     };
   }
 
   /** Call this only after a complete search. Throws `GraphError` as `GraphBuilder` does. */
   finish(allowNoEdges: boolean | undefined): StateGraph {
+    this.#isFinished = true;
     return this.#builder.finish(allowNoEdges);
   }
 

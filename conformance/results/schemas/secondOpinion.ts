@@ -36,7 +36,7 @@ export const secondOpinionSchema = z.object({
   compared: z.enum(['verdict', 'counts', 'graph']).optional(),
   /** With `--checker auto` and a large model: TLC's check of a sample of the engine's states. */
   audit: auditSchema.optional(),
-  /** The liveness properties that both checked. */
+  /** The liveness properties that both checked, or that an audit confirmed. */
   liveness: z.array(z.string()).optional(),
   /** The liveness properties that only TLC checked. */
   tlcOnly: z.array(z.string()).optional(),

@@ -18,6 +18,8 @@ import { spreadOver } from './sample.ts';
 const auditedStepsMin = 100_000;
 /** With fewer states, the sample would cost as much as the whole search. */
 const auditedStatesMin = 10_000;
+/** TLC evaluates a step once more for each temporal formula, and stores it for each node of a tableau. */
+const temporalStepsMin = 5_000;
 /** Tables grow by doubling, so the engine is unlikely to come much further than this. */
 const memoryShareMax = 0.7;
 const trialMs = 450;
@@ -44,6 +46,13 @@ const positionOf = ({ expanded }: StoredSearch): Position => ({
 const statesPerSecond = (from: Position, to: Position): number =>
   (1_000 * (to.expanded - from.expanded)) / (to.atMs - from.atMs);
 
+/** Whether TLC's own search would take much longer than its check of the engine's result. */
+export function isWorthAuditing(search: StoredSearch): boolean {
+  const { distinct, generated } = search.counts();
+  if (search.labelledGraph()) return generated >= temporalStepsMin;
+  return distinct >= auditedStatesMin && generated >= auditedStepsMin;
+}
+
 export class AuditPlan {
   readonly #context: CheckContext;
   readonly #signal: AbortSignal;
@@ -69,10 +78,8 @@ export class AuditPlan {
   async audit(search: StoredSearch): Promise<Audit | undefined> {
     const { options, model } = this.#context;
     const { distinct, generated, depth } = search.counts();
-    if (distinct < auditedStatesMin || generated < auditedStepsMin) return undefined;
-    const reason = await findObstacleInSpec(modelSource(this.#context)).catch(
-      () => 'the spec could not be read',
-    );
+    if (!isWorthAuditing(search)) return undefined;
+    const reason = await this.#findObstacle(search).catch(() => 'the spec could not be read');
     if (reason !== undefined) return { status: 'unsuitable', states: 0, steps: 0, reason };
     options.onProgress?.({ phase: 'audit', distinct, generated, depth, queue: 0 });
     return auditSearch(search, this.#startAuditor(search), {
@@ -87,6 +94,12 @@ export class AuditPlan {
     await this.#auditor?.close();
   }
 
+  async #findObstacle(search: StoredSearch): Promise<string | undefined> {
+    if (search.labelledGraph() && this.#context.model.cfg.view !== undefined)
+      return 'under a VIEW, a cycle of stored states may not be a behaviour';
+    return findObstacleInSpec(modelSource(this.#context));
+  }
+
   #startAuditor({ variables }: StoredSearch): Auditor {
     this.#auditor ??= new Auditor(
       { ...tlcOptions(this.#context), signal: this.#signal },
@@ -99,7 +112,7 @@ export class AuditPlan {
     const previous = this.#lastTrial;
     this.#lastTrial = positionOf(search);
     try {
-      const obstacle = await findObstacleInSpec(modelSource(this.#context));
+      const obstacle = await this.#findObstacle(search);
       if (obstacle !== undefined || (await this.#isTlcFaster(search, previous)))
         this.#isTlcPreferred = true;
     } catch {

@@ -6,11 +6,14 @@
  * With each sampled state, TLC receives the stored states that should stand for its successors. It
  * computes the successors itself, and matches them under its own VIEW and SYMMETRY. The engine is
  * trusted only to read its tables: if it names the wrong states, the audit finds a difference.
+ * auditLiveness.ts adds the temporal properties.
  */
+import { addIfNew } from '../../../base/collections/addIfNew.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import type { Audit } from '../../../results/schemas/secondOpinion.ts';
 import { runYielding, type Limits } from '../../../tla/engine/entry/programs.ts';
 import type { StoredSearch, StoredStep } from '../../../tla/engine/entry/searches.ts';
+import { auditCycles, sendGraph, targetsOf } from './auditLiveness.ts';
 import { AuditDifference, type Auditor, type Expansion } from './auditor.ts';
 import { chooseSample } from './sample.ts';
 import { findSourcesOfUntaken } from './untakenActions.ts';
@@ -33,7 +36,9 @@ export async function auditSearch(
   options: AuditOptions,
 ): Promise<Audit> {
   const checked = { states: 0, steps: 0 };
-  const check = async (indexes: readonly number[]): Promise<void> => {
+  const visited = new Set<number>();
+  const check = async (chosen: readonly number[]): Promise<void> => {
+    const indexes = chosen.filter((index) => addIfNew(visited, index));
     for (let start = 0; start < indexes.length;) {
       const expansions = await runYielding(nextExpansions(search, indexes, start), options);
       checked.steps += await auditor.checkExpansions(expansions, options.checksDeadlock);
@@ -42,14 +47,19 @@ export async function auditSearch(
     }
   };
   try {
+    const graph = search.labelledGraph();
+    if (graph === undefined && (await auditor.hasTemporalProperties()))
+      throw new Error('the engine has not checked the temporal properties');
     await checkInitialStates(search, auditor);
     await check(chooseSample(search));
+    if (graph) await check(await sendGraph(graph, auditor));
     const actionSources = await findSourcesOfUntaken(search, auditor, options.signal);
     await check(actionSources.map(({ index }) => index));
     const handlerSources = await findSourcesOfHandlers(search, auditor.model, options.signal);
     await check(handlerSources.map(({ index }) => index));
     const lost = handlerSources.find(({ isUntaken }) => isUntaken);
     if (lost) throw new Error(`${lost.name} is enabled, but the engine never took it`);
+    if (graph) await auditCycles(search, graph, auditor, [...visited]);
     return { status: 'confirmed', ...checked };
   } catch (error) {
     const reason = shorten((error as Error).message, reasonCharsMax);
@@ -78,6 +88,7 @@ function* nextExpansions(
     const index = indexes[at]!;
     const steps = search.stepsFrom(index);
     compareActions(search, index, steps);
+    compareLabelledSteps(search, index, steps);
     const children = range(search.firstChildOf(index), search.firstChildOf(index + 1));
     const others = new Set(steps.map(({ target }) => target).filter((target) => target >= 0));
     for (const child of children) others.delete(child);
@@ -102,4 +113,18 @@ function compareActions(search: StoredSearch, index: number, steps: readonly Sto
     if (!enabled.has(action) && sources.includes(index))
       throw new AuditDifference(`the engine's search took ${nameOf(action)} where it is disabled`);
   }
+}
+
+/** The search for cycles has a graph of its own. */
+function compareLabelledSteps(
+  search: StoredSearch,
+  index: number,
+  steps: readonly StoredStep[],
+): void {
+  const graph = search.labelledGraph();
+  if (graph === undefined) return;
+  const stored = steps.map(({ target }) => target).filter((target) => target >= 0);
+  const labelled = new Set(targetsOf(graph, index));
+  if (labelled.symmetricDifference(new Set([index, ...stored])).size > 0)
+    throw new AuditDifference("the engine's search for cycles has other steps than its search");
 }

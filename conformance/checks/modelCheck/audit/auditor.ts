@@ -7,6 +7,7 @@
 import { PassThrough } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import type { State } from '../../../tla/engine/entry/programs.ts';
+import type { LabelledGraph } from '../../../tla/engine/entry/searches.ts';
 import { refreshTranslations } from '../../../tla/tlc/currentTranslation.ts';
 import { jarFor } from '../../../tla/tlc/jar.ts';
 import { runJavaTool } from '../../../tla/tlc/javaTool.ts';
@@ -33,6 +34,12 @@ export interface ActionStop {
   readonly position: number;
   /** A longer list of variables that does disable it there, or null if it is enabled. */
   readonly reads: readonly number[] | null;
+}
+
+/** A state of the labelled graph, with the target of each of its steps. */
+export interface LabelledState {
+  readonly index: number;
+  readonly targets: readonly State[];
 }
 
 interface PendingRequest {
@@ -94,6 +101,54 @@ export class Auditor {
       request.writeIntegers(visible);
       request.writeStates(states);
     });
+  }
+
+  hasTemporalProperties(): Promise<boolean> {
+    return this.#ask('hasTemporalProperties');
+  }
+
+  /** Sends the atoms that hold in each letter of a range. */
+  async addLetters(alphabet: LabelledGraph['alphabet'], start: number, end: number): Promise<void> {
+    const atoms = Array.from({ length: alphabet.atomCount }, (_, atom) => atom);
+    await this.#ask('addLetters', (request) => {
+      for (let letter = start; letter < end; letter++)
+        request.writeIntegers(atoms.filter((atom) => alphabet.holds(letter, atom)));
+    });
+  }
+
+  /** Sends the steps from a range of states. */
+  async addSteps(graph: LabelledGraph, start: number, end: number): Promise<void> {
+    await this.#ask('addSteps', (request) => {
+      for (let state = start; state < end; state++) {
+        const first = graph.firstStep(state);
+        const last = graph.firstStep(state + 1);
+        request.writeInteger(last - first);
+        for (let step = first; step < last; step++) {
+          request.writeInteger(graph.target(step));
+          request.writeInteger(graph.letter(step));
+        }
+      }
+    });
+  }
+
+  /** Completes the graph. Returns the states whose letters must be checked. */
+  chooseSample(atomCount: number): Promise<number[]> {
+    return this.#ask('chooseSample', (request) => request.writeInteger(atomCount));
+  }
+
+  /** Compares the letters of the steps from these states with TLC's values. */
+  async checkLetters(states: readonly LabelledState[]): Promise<void> {
+    await this.#ask('checkLetters', (request) => {
+      for (const { index, targets } of states) {
+        request.writeInteger(index);
+        request.writeStates(targets);
+      }
+    });
+  }
+
+  /** Searches the whole graph for a fair cycle that violates a property. */
+  findsViolation(initialCount: number): Promise<boolean> {
+    return this.#ask('findsViolation', (request) => request.writeInteger(initialCount));
   }
 
   /** Returns how many such states TLC expands in a second. */

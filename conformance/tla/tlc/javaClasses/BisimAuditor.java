@@ -37,6 +37,7 @@ public class BisimAuditor {
   }
 
   private final FastTool tool;
+  private final BisimLiveness liveness;
   private final SemanticNode view;
   private final IMVPerm[] permutations;
   private final OpDeclNode[] variables;
@@ -70,7 +71,7 @@ public class BisimAuditor {
   BisimAuditor(String root) {
     FP64.Init(0);
     tool = new FastTool(root, root, new SimpleFilenameToStream());
-    if (!tool.livenessIsTrue()) throw new IllegalStateException("the model has temporal properties");
+    liveness = new BisimLiveness(tool);
     view = tool.getViewSpec();
     IMVPerm[] group = tool.getSymmetryPerms();
     permutations = group == null ? new IMVPerm[0] : group;
@@ -91,6 +92,12 @@ public class BisimAuditor {
       case "checkExpansions" -> checkExpansions(request);
       case "untakenActions" -> untakenActions;
       case "tryActions" -> tryActions(request);
+      case "hasTemporalProperties" -> !tool.livenessIsTrue();
+      case "addLetters" -> liveness.addLetters(request);
+      case "addSteps" -> liveness.addSteps(request);
+      case "chooseSample" -> liveness.chooseSample(request.readInteger());
+      case "checkLetters" -> liveness.checkLetters(request);
+      case "findsViolation" -> liveness.findsViolation(request.readInteger());
       case "measure" -> measure(request.readInteger(), request.readStates());
       default -> throw new IllegalArgumentException(request.command);
     };
@@ -226,10 +233,13 @@ public class BisimAuditor {
     for (int count = 1; ; count++) {
       TLCState state = states.get(count % states.size());
       checkInvariants(state);
+      liveness.evaluateLeaves(state, state);
       for (int action = 0; action < actions.size(); action++) {
         for (TLCState next : successors(action, state)) {
-          if (tool.isInModel(next) && tool.isInActions(state, next)) next.fingerPrint();
-          else checkInvariants(next);
+          if (tool.isInModel(next) && tool.isInActions(state, next)) {
+            next.fingerPrint();
+            liveness.evaluateLeaves(state, next);
+          } else checkInvariants(next);
           check(tool.getImpliedActions(), tool.getImpliedActNames(), state, next);
         }
       }
