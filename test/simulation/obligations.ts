@@ -28,8 +28,9 @@
  *   members. It is also excused while the healer waits for a silent storage node.
  *
  * The last two are excused unless the control plane reaches the leader, and the successor or the
- * free node. They are also excused if it may need the records in an excused group. A log or an item
- * store counts as damaged only if the simulator damaged it, or ended a process during a write.
+ * free node. For a table's own group, they are also excused if it cannot read the records that list
+ * that group. A log or an item store counts as damaged only if the simulator damaged it, or ended a
+ * process during a write.
  */
 import { spread } from '../../src/protocol/paxos/membership/zones.ts';
 import { zoneOfNode } from '../../src/services/region/nodeZones.ts';
@@ -51,7 +52,7 @@ export const excuses = {
   noFloor: 'a member or the archive cannot keep up with the log',
   noLink: 'the member is cut off from the leader',
   noControl: 'the control plane is cut off from the leader',
-  noRecords: 'the control plane may need a group that cannot serve',
+  noRecords: 'the control plane may need records that it cannot read',
   noFreeHost: 'no free node is reachable and in a suitable zone',
   noSpace: 'most disks of a group are almost full',
   noFastDisk: 'only members with slow disks could succeed a leader whose item store hangs',
@@ -147,25 +148,25 @@ export class GroupObligations {
     };
   }
 
-  healing(canAllServe: boolean): Obligation {
+  healing(canReadRecords: boolean): Obligation {
     const { leader } = this;
     const hasRemedy = leader === undefined || this.#hasRemedy(leader);
     return {
       kind: 'healing',
       isMet: leader !== undefined && this.#lostTo(leader).length === 0,
-      excuse: this.#whyNoChange(canAllServe) ?? (hasRemedy ? undefined : 'noFreeHost'),
+      excuse: this.#whyNoChange(canReadRecords) ?? (hasRemedy ? undefined : 'noFreeHost'),
       failure: `a group is not healed: ${this.name}, led by ${leader ?? 'nobody'}`,
     };
   }
 
-  restoringStorage(canAllServe: boolean, mayAwaitReturn: boolean): Obligation {
+  restoringStorage(canReadRecords: boolean, mayAwaitReturn: boolean): Obligation {
     const { members, storage } = this.#current;
     const isStorage = ({ role }: NodeEntry): boolean => role === 'storage';
     const reachesAll = ({ id }: NodeEntry): boolean =>
       storage.every((member) => this.#outage.connects(id, hostOf(member)));
     const logMembers = members.filter((member) => !storage.includes(member));
     const targets = logMembers.flatMap((member) => this.#targetsFor(member));
-    let excuse = this.#whyNoChange(canAllServe);
+    let excuse = this.#whyNoChange(canReadRecords);
     if (!targets.filter(isStorage).some(reachesAll)) excuse ??= 'noFreeHost';
     if (mayAwaitReturn) excuse ??= 'mayReturn';
     const failure = `a group does not regain its storage replicas: ${this.name}`;
@@ -249,10 +250,19 @@ export class GroupObligations {
     );
   }
 
-  #whyNoChange(canAllServe: boolean): Excuse {
+  /** Whether the group may hold the records of tables, and the control plane cannot reach its leader. */
+  get hidesRecords(): boolean {
+    return this.group.number <= configuredGroupsMax && this.#isLeaderUnmanaged;
+  }
+
+  get #isLeaderUnmanaged(): boolean {
+    return this.leader !== undefined && !this.#isManaged(this.leader);
+  }
+
+  #whyNoChange(canReadRecords: boolean): Excuse {
     if (this.#whyNoCopy !== undefined) return this.#whyNoCopy;
-    if (this.leader !== undefined && !this.#isManaged(this.leader)) return 'noControl';
-    return this.group.number > configuredGroupsMax && !canAllServe ? 'noRecords' : undefined;
+    if (this.#isLeaderUnmanaged) return 'noControl';
+    return this.group.number > configuredGroupsMax && !canReadRecords ? 'noRecords' : undefined;
   }
 
   get whyNotServing(): Excuse {

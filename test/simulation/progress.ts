@@ -84,7 +84,10 @@ function watch(
   const isSuspect = (member: string): boolean => {
     const host = nodeOf(undefined, member);
     const mayStall = outage.isSlow(host) && syncsPerLogFile * slowSyncUs > stallUs(region);
-    return mayStall || outage.recoveredHosts.has(host);
+    const { damagedGroups, itemEngine } = region.machine(host);
+    const { number } = first.group;
+    const isCorrupt = damagedGroups.has(number) && itemEngine.wasCorruptedIn(number);
+    return mayStall || isCorrupt || outage.recoveredHosts.has(host);
   };
   const watched: Watched = {
     hasAnswered: false,
@@ -140,6 +143,7 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
     const hasRunFailed = events.nowUs === polledUs;
     const all = groups().map((group) => new GroupObligations(options, group));
     const canAllServe = all.every(({ whyNotServing }) => whyNotServing === undefined);
+    const canReadRecords = canAllServe && !all.some(({ hidesRecords }) => hidesRecords);
     const mayAwaitReturn = hasSilentStorageNode(options);
     const obligations: Obligation[] = [];
     let harm = isStaged ? memory.check() : undefined;
@@ -156,8 +160,8 @@ export async function checkProgress(options: ProgressOptions): Promise<Progress>
         each.serving(watched.hasAnswered),
         ...each.holdingItems(),
         ...each.replication(watched.slot),
-        each.healing(canAllServe),
-        each.restoringStorage(canAllServe, mayAwaitReturn && !isStaged),
+        each.healing(canReadRecords),
+        each.restoringStorage(canReadRecords, mayAwaitReturn && !isStaged),
       );
       if (isStaged) obligations.push(each.truncation(watched.slot));
     }

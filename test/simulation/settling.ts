@@ -5,7 +5,7 @@
  * These rules need the control plane:
  * - No storage member is replaced if it reaches the others, or if a handover would do. A node that
  *   was involved in a fault which has ended is excused, and so are one whose disk is slow enough
- *   to stall it, and a move of plannedMoves.ts.
+ *   to stall it, one that has found a corrupt item, and a move of plannedMoves.ts.
  * - No replacement costs a group its majority.
  * - Healing settles after at most four new leaders and four new members, besides one planned move.
  *
