@@ -238,9 +238,7 @@ async function searchWithArguments(
 ): Promise<TlcOutcome> {
   const simulation = simulationOptions(options);
   if (simulation !== undefined) return simulate({ ...options, ...simulation });
-  const { model, tlc } = options.prepared
-    ? { model: { ...options.prepared, cfg: readCfg(options.cfg) }, tlc: undefined }
-    : await prepareModel(options, forReplay ? 'replay' : 'simulate');
+  const { model, tlc } = await prepareModel(options, forReplay ? 'replay' : 'simulate');
   if (model === undefined) return { tlc: tlc! };
   if (options.omitsGraph) return checkWithoutGraph(model, options);
   const reason = findReplayObstacle(model.spec.declarations, model.cfg)?.message;

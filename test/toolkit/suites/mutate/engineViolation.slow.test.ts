@@ -38,7 +38,7 @@ describe.skipIf(!hasJava)('a mutant of a model with a temporal property', () => 
     expect(violation?.trace).toHaveLength(4);
   });
 
-  it('is left to TLC if no invariant fails', async () => {
+  it('is not killed by a search for safety if no invariant fails', async () => {
     expect(
       await findViolation('% 1 + 1', 'INVARIANT SmallInv\nPROPERTY BackProp\n'),
     ).toBeUndefined();
