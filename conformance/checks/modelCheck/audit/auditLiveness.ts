@@ -5,7 +5,7 @@
  * 2. It adds states to the sample: some on cycles, some without successors, and enough to tell any two
  *    different atoms apart. The steps from each sampled state must be those of the graph.
  * 3. TLC translates the formulas itself, and evaluates their leaves on the sampled steps. Each leaf must
- *    equal one of the atoms throughout.
+ *    equal one of the atoms throughout, or its negation, or a constant.
  * 4. BisimCycles.java searches the whole graph with TLC's tableaus.
  *
  * As with safety, the engine is thus trusted only for the steps and predicates outside the sample.
@@ -29,7 +29,7 @@ export async function sendGraph(graph: LabelledGraph, auditor: Auditor): Promise
     await auditor.addLetters(alphabet, start, Math.min(alphabet.size, start + itemsPerRequest));
   for (let start = 0; start < stateCount; start += itemsPerRequest)
     await auditor.addSteps(graph, start, Math.min(stateCount, start + itemsPerRequest));
-  return auditor.chooseSample(alphabet.atomCount);
+  return auditor.chooseSample();
 }
 
 /** The auditor must have the graph, and TLC must have confirmed the steps from the sample. */

@@ -111,6 +111,7 @@ export class Auditor {
   async addLetters(alphabet: LabelledGraph['alphabet'], start: number, end: number): Promise<void> {
     const atoms = Array.from({ length: alphabet.atomCount }, (_, atom) => atom);
     await this.#ask('addLetters', (request) => {
+      request.writeInteger(atoms.length);
       for (let letter = start; letter < end; letter++)
         request.writeIntegers(atoms.filter((atom) => alphabet.holds(letter, atom)));
     });
@@ -132,8 +133,8 @@ export class Auditor {
   }
 
   /** Completes the graph. Returns the states whose letters must be checked. */
-  chooseSample(atomCount: number): Promise<number[]> {
-    return this.#ask('chooseSample', (request) => request.writeInteger(atomCount));
+  chooseSample(): Promise<number[]> {
+    return this.#ask('chooseSample');
   }
 
   /** Compares the letters of the steps from these states with TLC's values. */

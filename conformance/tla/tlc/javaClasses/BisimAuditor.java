@@ -95,7 +95,7 @@ public class BisimAuditor {
       case "hasTemporalProperties" -> !tool.livenessIsTrue();
       case "addLetters" -> liveness.addLetters(request);
       case "addSteps" -> liveness.addSteps(request);
-      case "chooseSample" -> liveness.chooseSample(request.readInteger());
+      case "chooseSample" -> liveness.chooseSample();
       case "checkLetters" -> liveness.checkLetters(request);
       case "findsViolation" -> liveness.findsViolation(request.readInteger());
       case "measure" -> measure(request.readInteger(), request.readStates());
@@ -152,7 +152,11 @@ public class BisimAuditor {
     checkInvariants(state);
     Set<Long> storedViews = new HashSet<>();
     Set<Long> unconfirmed = new HashSet<>();
-    for (TLCState other : others) storedViews.add(viewFingerprint(other));
+    for (TLCState other : others) {
+      storedViews.add(viewFingerprint(other));
+      // Otherwise it may only be equivalent to a successor.
+      if (view == null && permutations.length == 0) unconfirmed.add(fingerprint(other));
+    }
     for (TLCState child : children) {
       checkInvariants(child);
       storedViews.add(viewFingerprint(child));

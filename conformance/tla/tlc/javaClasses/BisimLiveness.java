@@ -12,8 +12,9 @@ import tlc2.tool.liveness.LiveExprNode;
  * The part of an audit that concerns temporal properties: see checks/modelCheck/audit/auditLiveness.ts.
  *
  * The engine's graph gives each step a letter, which is the set of its own atoms that hold. Each leaf
- * of TLC's formulas must equal one of those atoms on all sampled steps, and is then read from that
- * atom on the others. Only the letters of steps within a component are used, since no cycle has others.
+ * of TLC's formulas must equal one literal on all sampled steps, and is then read from that literal on
+ * the others. A literal is an atom, FALSE, or the negation of one of these, because TLC simplifies some
+ * formulas. Only the letters of steps within a component are used, since no cycle has others.
  */
 class BisimLiveness {
   /** The sample has up to this many states without a successor, and as many on cycles. */
@@ -22,10 +23,11 @@ class BisimLiveness {
   private final ITool tool;
   private final BisimFormulas formulas;
   private final BisimGraph graph = new BisimGraph();
-  private final List<BitSet> atomsByLetter = new ArrayList<>();
-  /** By leaf: the atoms that have agreed with it so far. */
+  private final List<BitSet> literalsByLetter = new ArrayList<>();
+  /** By leaf: the literals that have agreed with it so far. */
   private final Map<LiveExprNode, BitSet> candidates = new IdentityHashMap<>();
   private final BitSet innerLetters = new BitSet();
+  private int literalCount;
   private int[] components;
 
   BisimLiveness(ITool tool) {
@@ -33,13 +35,16 @@ class BisimLiveness {
     formulas = new BisimFormulas(tool);
   }
 
+  /** An atom has the literal of twice its number, and its negation the next one. FALSE is the last atom. */
   int addLetters(BisimRequest request) {
+    literalCount = 2 * (request.readInteger() + 1);
     while (request.hasMore()) {
-      BitSet atoms = new BitSet();
-      for (int atom : request.readIntegers()) atoms.set(atom);
-      atomsByLetter.add(atoms);
+      BitSet literals = new BitSet();
+      for (int negation = 1; negation < literalCount; negation += 2) literals.set(negation);
+      for (int atom : request.readIntegers()) literals.flip(2 * atom, 2 * atom + 2);
+      literalsByLetter.add(literals);
     }
-    return atomsByLetter.size();
+    return literalsByLetter.size();
   }
 
   int addSteps(BisimRequest request) {
@@ -54,16 +59,16 @@ class BisimLiveness {
   }
 
   /** Completes the graph, and returns the states whose letters must be checked besides a uniform sample. */
-  List<Integer> chooseSample(int atomCount) {
+  List<Integer> chooseSample() {
     components = graph.components(_ -> true);
     for (LiveExprNode leaf : formulas.leaves) {
       candidates.put(leaf, new BitSet());
-      candidates.get(leaf).set(0, atomCount);
+      candidates.get(leaf).set(0, literalCount);
     }
     List<Integer> sample = new ArrayList<>();
     BisimGraph.Ints sinks = new BisimGraph.Ints();
     BisimGraph.Ints cyclic = new BisimGraph.Ints();
-    AtomClasses classes = new AtomClasses(atomCount);
+    LiteralClasses classes = new LiteralClasses(literalCount);
     for (int state = 0; state < graph.size(); state++) {
       int innerCount = 0;
       for (int step = graph.firstStep(state), end = graph.endOfSteps(state); step < end; step++) {
@@ -71,7 +76,7 @@ class BisimLiveness {
         innerCount++;
         if (innerLetters.get(graph.letter(step))) continue;
         innerLetters.set(graph.letter(step));
-        if (classes.splitBy(atomsByLetter.get(graph.letter(step)))) sample.add(state);
+        if (classes.splitBy(literalsByLetter.get(graph.letter(step)))) sample.add(state);
       }
       if (innerCount > 1) cyclic.add(state);
       else if (graph.endOfSteps(state) == graph.firstStep(state) + 1) sinks.add(state);
@@ -96,7 +101,7 @@ class BisimLiveness {
   boolean findsViolation(int initialCount) {
     Map<LiveExprNode, BitSet> letters = new IdentityHashMap<>();
     for (LiveExprNode leaf : formulas.leaves) letters.put(leaf, lettersOf(leaf));
-    for (BisimFormulas.Alternative each : formulas.alternatives(atomsByLetter.size(), letters::get))
+    for (BisimFormulas.Alternative each : formulas.alternatives(literalsByLetter.size(), letters::get))
       if (new BisimCycles(each).existIn(graph, initialCount, components)) return true;
     return false;
   }
@@ -111,25 +116,26 @@ class BisimLiveness {
     return components[graph.target(step)] == components[state];
   }
 
+  /** An action is evaluated on the steps between components too, because TLC's search might fail there. */
   private void compareLeaf(LiveExprNode leaf, int state, List<TLCState> targets) {
-    BitSet atoms = candidates.get(leaf);
+    BitSet literals = candidates.get(leaf);
     boolean holds = false;
     for (int i = 0; i < targets.size(); i++) {
       int step = graph.firstStep(state) + i;
-      if (!isInner(state, step)) continue;
       if (i == 0 || leaf.containAction()) holds = leaf.eval(tool, targets.getFirst(), targets.get(i));
-      if (holds) atoms.and(atomsByLetter.get(graph.letter(step)));
-      else atoms.andNot(atomsByLetter.get(graph.letter(step)));
+      if (!isInner(state, step)) continue;
+      if (holds) literals.and(literalsByLetter.get(graph.letter(step)));
+      else literals.andNot(literalsByLetter.get(graph.letter(step)));
     }
-    if (atoms.isEmpty()) throw new BisimAuditor.Difference("TLC gives another value to " + leaf);
+    if (literals.isEmpty()) throw new BisimAuditor.Difference("TLC gives another value to " + leaf);
   }
 
-  /** The sample tells all different atoms apart, so any of the leaf's candidates will do. */
+  /** The sample tells all different literals apart, so any of the leaf's candidates will do. */
   private BitSet lettersOf(LiveExprNode leaf) {
-    int atom = candidates.get(leaf).nextSetBit(0);
+    int literal = candidates.get(leaf).nextSetBit(0);
     BitSet letters = new BitSet();
-    for (int letter = 0; letter < atomsByLetter.size(); letter++)
-      if (atomsByLetter.get(letter).get(atom)) letters.set(letter);
+    for (int letter = 0; letter < literalsByLetter.size(); letter++)
+      if (literalsByLetter.get(letter).get(literal)) letters.set(letter);
     return letters;
   }
 
@@ -138,26 +144,25 @@ class BisimLiveness {
     for (long i = 0; i < count; i++) sample.add(states.items[(int) (i * states.size / count)]);
   }
 
-  /** Groups the atoms that have been equal in all letters so far. The last two are FALSE and TRUE. */
-  private static class AtomClasses {
+  /** Groups the literals that have been equal in all letters so far. */
+  private static class LiteralClasses {
     private final int[] classes;
     private int count = 1;
 
-    AtomClasses(int atomCount) {
-      classes = new int[atomCount + 2];
+    LiteralClasses(int literalCount) {
+      classes = new int[literalCount];
     }
 
-    /** Returns whether the letter tells two atoms apart for the first time. */
+    /** Returns whether the letter tells two literals apart for the first time. */
     boolean splitBy(BitSet letter) {
       int[] renumbered = new int[2 * count];
       Arrays.fill(renumbered, -1);
       int previousCount = count;
       count = 0;
-      for (int atom = 0; atom < classes.length; atom++) {
-        boolean holds = atom == classes.length - 1 || letter.get(atom);
-        int key = 2 * classes[atom] + (holds ? 1 : 0);
+      for (int literal = 0; literal < classes.length; literal++) {
+        int key = 2 * classes[literal] + (letter.get(literal) ? 1 : 0);
         if (renumbered[key] < 0) renumbered[key] = count++;
-        classes[atom] = renumbered[key];
+        classes[literal] = renumbered[key];
       }
       return count > previousCount;
     }

@@ -51,6 +51,9 @@ StartsFull == Len(log) = Size
 (* Variants, with which a test makes the checkers differ. *)
 WiderInit == Init \/ (pc = [c \in Clients |-> "done"] /\ msgs = {} /\ log = <<>> /\ alarm = -1 /\ last = "")
 WiderSpec == WiderInit /\ [][Next]_vars
+(* It has further steps, but no further states. *)
+Reset == pc' = [c \in Clients |-> "idle"] /\ msgs' = {} /\ log' = <<>> /\ alarm' = -1 /\ last' = CHOOSE word \in {"start", "begin"} : TRUE
+ResetSpec == Init /\ [][Next \/ Reset]_vars
 StuckSpec == Init /\ [][Answer]_vars
 Undefined == log[Size + 2] \in Clients
 ====

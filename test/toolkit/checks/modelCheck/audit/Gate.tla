@@ -1,6 +1,6 @@
 ---- MODULE Gate ----
 (* Clients pass a gate one at a time. With weak fairness, two of them can starve the third. *)
-EXTENDS Naturals
+EXTENDS Naturals, Sequences
 CONSTANT Size
 VARIABLES pc, round
 vars == <<pc, round>>
@@ -21,12 +21,19 @@ StrongSpec == Init /\ [][Next]_vars /\ Fair(Clients)
 WeakSpec == Init /\ [][Next]_vars /\ Fair({})
 UnevenSpec == Init /\ [][Next]_vars /\ Fair({1, 2})
 ImpatientSpec == Init /\ [][Next \/ GiveUp(1)]_vars /\ Fair(Clients)
+(* Its steps lie on no cycle, and its fair action fails on some of them. *)
+Count == round < Size /\ round' = round + 1 /\ pc' \in [Clients -> {"idle", "waiting"}]
+FailingSpec == Init /\ [][Count]_vars
+                    /\ WF_vars(Count /\ (pc'[1] = "idle" \/ Head(<<>>)))
 
 (* StrongSpec has these properties, and WeakSpec does not. *)
 Served == \A c \in Clients : pc[c] = "waiting" ~> pc[c] = "inside"
 StronglyFair == \A c \in Clients : SF_vars(Enter(c))
 Rests == \A c \in Clients : []<>(pc[c] # "waiting")
+(* TLC reduces this implication to the negation of its premise. *)
+Simplified == Served /\ [](round = Size => \E c \in {} : <>(pc[c] = "idle"))
 
 (* A client may stay idle. *)
 Returns == []<>(pc[1] = "inside")
+Ends == <>(round = Size)
 ====

@@ -29,6 +29,7 @@ describe.skipIf(!hasJava)('an audit', () => {
     ['initial state that the engine lacks', plain, wider],
     ['initial state that TLC lacks', wider, plain],
     ['step that TLC lacks', plain, deskCfg(2, 'ACTION_CONSTRAINT TakesTurns')],
+    ['step that TLC lacks', deskCfg(2, '', 'ResetSpec'), plain],
     ['deadlock', stuck, stuck],
     ['StartsFull', plain, deskCfg(2, 'PROPERTY StartsFull')],
     ['Bounded', plain, deskCfg(2, 'INVARIANT Bounded')],

@@ -62,25 +62,25 @@ export const livenessFaults: readonly LivenessFault[] = [
     mutation: ['temporal/product.js', 'if (isInside)', 'if (isInside && target === state)'],
     property: 'Rests',
   },
-  // These affect one state in 50 of a correct model, so only the sample can expose them.
+  // These affect one state in 47 of a correct model, so only the sample can expose them.
   {
     name: 'labels: the premise of a property is false',
     mutation: [
       labeller,
       'const stuttering =',
-      'if (from % 50 === 7) this.#bits[0] &= ~(1 << this.#allAtoms.at(-2)); $&',
+      'if (from % 47 === 7) this.#bits[0] &= ~(1 << this.#allAtoms.at(-2)); $&',
     ],
     specification: 'StrongSpec',
     isQuick: true,
   },
   {
     name: 'labels: no step takes a fair action',
-    mutation: [labeller, 'this.#letter(true)', 'this.#letter(state % 50 !== 7)'],
+    mutation: [labeller, 'this.#letter(true)', 'this.#letter(state % 47 !== 7)'],
     specification: 'StrongSpec',
   },
   {
     name: 'labels: the graph lacks a step',
-    mutation: [labeller, 'graph.addStep(', 'if (from % 50 !== 7 || at > 0) $&'],
+    mutation: [labeller, 'graph.addStep(', 'if (from % 47 !== 7 || at > 0) $&'],
     specification: 'StrongSpec',
   },
 ];
