@@ -1,0 +1,26 @@
+/** The gate checks most models with the engine alone. This gives its verdicts on liveness a second opinion. */
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { cacheFolder } from '../../conformance/base/cache/cacheFolder.ts';
+import { checkModel } from '../../conformance/checks/modelCheck/checkModel.ts';
+import { loadConfig } from '../../conformance/config.ts';
+import { loadProject } from '../../conformance/project/config/bindModels.ts';
+import { specLibraries } from '../specLibraries.ts';
+import { hasJava } from '../toolkit/tlcPresent.ts';
+
+const transpiled = cacheFolder('transpiled');
+const config = await loadConfig(join(import.meta.dirname, '../../bisim.config.ts'), transpiled);
+const { models } = await loadProject(config, transpiled);
+const temporalModels = models.filter(({ row }) => row.mode === 'liveness' && row.tier !== 'long');
+
+describe.skipIf(!hasJava)('TLC, with an audit or its own search,', () => {
+  it.each(temporalModels)('confirms the liveness of $name', async ({ module, cfg }) => {
+    const { search, secondOpinion } = await checkModel(
+      { module, cfg, libraryPaths: specLibraries },
+      { checker: 'auto', timeoutMs: 170_000, memoryMb: 1_024, tlcDefaults: { tiny: true } },
+    );
+    expect(search.verdict).toBe('ok');
+    expect(secondOpinion?.status).toBe('agreed');
+    expect(secondOpinion?.liveness?.length).toBeGreaterThan(0);
+  });
+});
