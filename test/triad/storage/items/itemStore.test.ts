@@ -15,7 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import { writePrefix } from '../../../../src/storage/fileFormat.ts';
 import { groupKey, itemKey } from '../../../../src/storage/items/itemCodec.ts';
 import {
@@ -207,6 +207,20 @@ for (const [name, createEngine] of Object.entries(engines)) {
       await target.remove(7);
       expect([target.applied(7), await contentOf(target, 7), target.groups]).toEqual([0, [], []]);
       await Promise.all([source.close(), target.close()]);
+    });
+
+    it('stops if it cannot remove a group, because only a restart tries again', async () => {
+      const engine = await createEngine();
+      const failed = vi.fn<(error: Error) => void>();
+      const store = await ItemStore.open(engine, { ...options, failed });
+      store.apply(7, { first: 1, last: 1, writes: [write('k', 'v')] });
+      await store.commit();
+      vi.spyOn(engine, 'batch').mockImplementationOnce(() => {
+        throw new Error('EIO: i/o error');
+      });
+      await expect(store.remove(7)).rejects.toThrow('EIO');
+      expect(failed).toHaveBeenCalledOnce();
+      await store.close();
     });
 
     it('removes a half-installed group at the next start', async () => {
