@@ -76,6 +76,20 @@ describe('the last truncation message of an idle group', () => {
   });
 });
 
+describe('the leader of an idle group', () => {
+  it('raises the floor if it is the last to make the writes durable', () => {
+    const leader = new Member('leader');
+    leader.applied = 10;
+    for (const other of ['b', 'c']) leader.receiveReport(other, slotCount);
+    leader.tick();
+    expect(leader.floor.floor).toBe(10);
+    leader.applied = slotCount;
+    expect(leader.floor.dueMs).toBeLessThan(Infinity);
+    leader.tick();
+    expect(leader.floor.floor).toBe(slotCount);
+  });
+});
+
 describe('a member whose entry into an epoch awaits its fsync', () => {
   const next = { epoch: 3, members, storage: members, opened: slotCount };
 
