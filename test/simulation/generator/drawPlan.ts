@@ -100,12 +100,10 @@ function drawStages(random: SeededRandom, setting: Setting): Plan['stages'] {
 }
 
 /** Real regions meet these limits only with hundreds of groups, or with megabytes of items. */
-function drawScale(random: SeededRandom, { stages, soleSourceLoss }: Plan): Partial<Limits> {
-  // A copy keeps its permit until a silent source has timed out, and the bounds allow for that once.
-  const hasSilentSource = stages.length > 0 || soleSourceLoss !== undefined;
+function drawScale(random: SeededRandom): Partial<Limits> {
   return {
     ...(random.chance(0.3) && { electionsMax: 1 }),
-    ...(random.chance(0.3) && !hasSilentSource && { snapshotTransfersMax: 1 }),
+    ...(random.chance(0.3) && { snapshotTransfersMax: 1 }),
     ...(random.chance(0.4) && { chunkBytes: random.pick([1, 300]) }),
   };
 }
@@ -149,7 +147,7 @@ export function drawPlan(seed: number): Plan {
   const background = isStaged ? [] : possibleIn(setting, Object.keys(backgrounds) as Background[]);
   return {
     ...plan,
-    limits: { ...plan.limits, ...drawScale(extraRandom, plan) },
+    limits: { ...plan.limits, ...drawScale(extraRandom) },
     background: background.filter(() => extraRandom.chance(0.3)),
   };
 }

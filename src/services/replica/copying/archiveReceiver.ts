@@ -6,6 +6,9 @@
  */
 import type { Permit } from './copySemaphore.ts';
 
+/** The copy releases its permit if the archive's first answer takes longer than this. */
+const firstAnswerMs = 500;
+
 export interface ArchiveRequest {
   /** The items must reflect a slot from `slotMin` to `slotMax`. */
   readonly slotMin: number;
@@ -32,7 +35,10 @@ export class ArchiveReceiver {
   isInstalling = false;
   readonly #options: ArchiveReceiverOptions;
   #copying: Promise<void> | undefined;
-  #read: { readonly sinceMs: number; readonly reject: (error: Error) => void } | undefined;
+  #hasAnswer = false;
+  /** When the read began that has no answer yet. */
+  #readSinceMs: number | undefined;
+  #rejectRead: ((error: Error) => void) | undefined;
   #abortReason: Error | undefined;
 
   constructor(options: ArchiveReceiverOptions) {
@@ -45,22 +51,25 @@ export class ArchiveReceiver {
     });
   }
 
-  /** Whether the copy has acquired its permit. */
+  /** Whether the copy has had its permit. */
   get hasStarted(): boolean {
     return this.#copying !== undefined;
   }
 
   readonly #wait = <T>(read: Promise<T>): Promise<T> => {
-    const { nowMs, onLateAnswer } = this.#options;
+    const { nowMs, onLateAnswer, permit } = this.#options;
     const sinceMs = nowMs();
+    const answer = read.finally(() => (this.#readSinceMs = undefined));
     return new Promise<T>((resolve, reject) => {
-      this.#read = { sinceMs, reject };
+      this.#readSinceMs = sinceMs;
+      this.#rejectRead = reject;
       if (this.#abortReason !== undefined) reject(this.#abortReason);
-      read.then((value) => {
-        if (this.#abortReason !== undefined) onLateAnswer(nowMs() - sinceMs);
-        resolve(value);
+      answer.then((value) => {
+        if (this.#abortReason !== undefined) return onLateAnswer(nowMs() - sinceMs);
+        this.#hasAnswer = true;
+        permit.acquire(() => resolve(value));
       }, reject);
-    }).finally(() => (this.#read = undefined));
+    });
   };
 
   readonly #beginInstall = (): void => {
@@ -74,15 +83,18 @@ export class ArchiveReceiver {
   }
 
   tick(): void {
+    if (this.#readSinceMs === undefined) return;
     const limitMs = this.#options.readLimitMs();
-    if (this.#read !== undefined && this.#options.nowMs() - this.#read.sinceMs > limitMs)
+    const waitedMs = this.#options.nowMs() - this.#readSinceMs;
+    if (waitedMs > limitMs)
       this.#abandon(new Error(`a read had no answer for ${Math.round(limitMs / 1_000)} s`));
+    else if (waitedMs > firstAnswerMs && !this.#hasAnswer) this.#options.permit.release();
   }
 
   #abandon(reason: Error): void {
     if (this.#abortReason !== undefined) return;
     this.#abortReason = reason;
-    this.#read?.reject(reason);
+    this.#rejectRead?.(reason);
     if (!this.hasStarted) this.#finish(reason);
   }
 

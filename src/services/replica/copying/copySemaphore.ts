@@ -1,11 +1,13 @@
 /**
  * A FIFO semaphore that limits how many snapshot copies run at once across the groups of a node.
+ * A copy releases its permit while its source has not begun to answer, so that groups without a
+ * source do not hold up the others. Once the source answers, that copy comes first.
  *
  * Invariants: The number of permits held never exceeds the limit. A waiter starts as soon as a
  * permit is released or becomes preemptible.
  */
 export interface Permit {
-  /** Calls `run` once the permit is acquired, synchronously if one is free. */
+  /** Calls `run` once the permit is acquired, synchronously if it is held or one is free. */
   acquire(run: () => void): void;
   /**
    * Lets another copy take this permit when it needs one. The permit is then revoked, and
@@ -18,6 +20,7 @@ export interface Permit {
 
 interface Holder {
   run: () => void;
+  hasRun: boolean;
   onPreempted: (() => void) | undefined;
 }
 
@@ -29,6 +32,8 @@ export class CopySemaphore {
    * one copy and sends only a few.
    */
   readonly #waiting = new Set<Holder>();
+  /** The copies that have held their permit before. */
+  readonly #resuming = new Set<Holder>();
 
   constructor(limit: number) {
     this.#limit = limit;
@@ -42,15 +47,16 @@ export class CopySemaphore {
   }
 
   get waiting(): number {
-    return this.#waiting.size;
+    return this.#waiting.size + this.#resuming.size;
   }
 
   createPermit(): Permit {
-    const holder: Holder = { run: () => undefined, onPreempted: undefined };
+    const holder: Holder = { run: () => undefined, hasRun: false, onPreempted: undefined };
     return {
       acquire: (run) => {
+        if (this.#running.has(holder)) return run();
         holder.run = run;
-        this.#waiting.add(holder);
+        (holder.hasRun ? this.#resuming : this.#waiting).add(holder);
         this.#startWaiters();
       },
       allowPreemption: (onPreempted) => {
@@ -59,17 +65,21 @@ export class CopySemaphore {
       },
       release: () => {
         this.#waiting.delete(holder);
+        this.#resuming.delete(holder);
         if (this.#running.delete(holder)) this.#startWaiters();
       },
     };
   }
 
   #startWaiters(): void {
-    for (const holder of this.#waiting) {
-      if (this.#running.size >= this.#limit && !this.#preempt()) return;
-      this.#waiting.delete(holder);
-      this.#running.add(holder);
-      holder.run();
+    for (const queue of [this.#resuming, this.#waiting]) {
+      for (const holder of queue) {
+        if (this.#running.size >= this.#limit && !this.#preempt()) return;
+        queue.delete(holder);
+        this.#running.add(holder);
+        holder.hasRun = true;
+        holder.run();
+      }
     }
   }
 

@@ -9,7 +9,8 @@
  * - A slow copy continues, and retries back off so that duplicate replies do not delay later
  *   chunks.
  * - At most `bufferedChunksMax` chunks wait to be written.
- * - Nothing is requested before the copy has acquired its permit on this node.
+ * - Nothing is requested before the copy has acquired its permit on this node, and no chunk is
+ *   accepted without it.
  */
 import type { EpochStart } from '../../../protocol/paxos/membership/state.ts';
 import type { Item } from '../../../storage/items/itemSnapshot.ts';
@@ -104,7 +105,7 @@ export class SnapshotReceiver {
     return this.#chunkCount;
   }
 
-  /** Whether the copy has acquired its permit, and so has asked the source for a snapshot. */
+  /** Whether the copy has had its permit, and so has asked the source for a snapshot. */
   get hasStarted(): boolean {
     return this.#attempts > 0 || this.#chunkCount > 0;
   }
@@ -152,7 +153,10 @@ export class SnapshotReceiver {
     if (isOtherCopy) this.#abortInBackground();
     else if (this.#copyId === 0 && message.slot < (this.#options.slotMin?.() ?? 0))
       this.#requestNewSnapshot();
-    else this.#acceptChunk(message);
+    else {
+      this.#isRequestPending = false;
+      this.#options.permit.acquire(() => this.#acceptChunk(message));
+    }
   }
 
   /**
@@ -168,7 +172,6 @@ export class SnapshotReceiver {
   #acceptChunk(chunk: ItemsMessage): void {
     if (this.#buffer.length >= bufferedChunksMax)
       throw new Error('snapshotReceiver: a chunk was requested while the buffer was full');
-    this.#isRequestPending = false;
     this.#timeoutMs =
       this.#attempts > 1 ? this.#timeoutMs : Math.max(initialTimeoutMs, this.#timeoutMs / 2);
     this.#attempts = 0;
@@ -239,6 +242,7 @@ export class SnapshotReceiver {
       this.#abortInBackground();
       return;
     }
+    if (this.#chunkCount === 0) this.#options.permit.release();
     this.#timeoutMs = Math.min(timeoutMsMax, 2 * this.#timeoutMs);
     this.#requestChunk();
   }

@@ -113,6 +113,44 @@ it('closes while a read of the archive hangs, and releases its permit', async ()
   expect(semaphore.running).toBe(0);
 });
 
+it.each([
+  { source: 'the leader', leaderNode: 'n2' },
+  { source: 'the archive', leaderNode: undefined },
+])('lends its permit while $source is silent, and then comes first', async ({ leaderNode }) => {
+  const archive = Promise.withResolvers<void>();
+  const { rebuilder, world, semaphore } = await startRebuild([], leaderNode, () => archive.promise);
+  world.nowMs = 60_000;
+  rebuilder.tick();
+  const started: string[] = [];
+  const [second] = ['second', 'third'].map((name) => {
+    const permit = semaphore.createPermit();
+    permit.acquire(() => started.push(world.isRebuilt ? `${name}, after the rebuild` : name));
+    return permit;
+  });
+  world.nowMs += 600;
+  rebuilder.tick();
+  expect(started).toEqual(['second']);
+
+  archive.resolve();
+  const chunk = { after: null, items: [], sum: chunkChecksum([]), last: true, tokens: [] };
+  const from = { ...configuration, opened: 0 };
+  rebuilder.receive({ type: 'items', copy: 1, slot: base, base, from, ...chunk }, 'n2');
+  await vi.waitFor(() => expect(semaphore.waiting).toBe(2), { interval: 1 });
+  // The wait for the permit is not the source's fault.
+  for (const _ of Array(100)) {
+    world.nowMs += 1_000;
+    rebuilder.tick();
+  }
+  expect([world.isRebuilt, rebuilder.isInstalling]).toEqual([false, false]);
+
+  second!.release();
+  await vi.waitFor(() => expect(started).toEqual(['second', 'third, after the rebuild']), {
+    interval: 1,
+    timeout: 4_000,
+  });
+  expect([rebuilder.archiveFailure, rebuilder.memberFailures]).toEqual([undefined, []]);
+});
+
 it('does not take other writes of the range for a split', async () => {
   const fenced = { ...halves.parent, generation: halves.parent.generation + 1 };
   const { log } = await startRebuild([halves.child, fenced, halves.parent], 'n2');
