@@ -1,7 +1,7 @@
 /**
  * Rebuilds a replica's durable state (its "image") by replaying its write-ahead log records, which
  * src/services/replica/groupRecords.ts defines. The oldest records may have been deleted, in which
- * case a later record must declare the missing slots truncated.
+ * case a later checkpoint must cover the missing slots. Only that holds their tokens and membership.
  *
  * Invariant: If only records of truncated slots were deleted, and only after a checkpoint, the
  * result equals that of replaying all records, from the log's first remaining slot onwards.
@@ -54,8 +54,8 @@ export class ImageReader {
    */
   #hasFirstRecord = false;
   #staged: StagedSuffix | undefined;
-  /** The slot up to which a record has declared the log truncated. */
-  #truncatedThrough = 0;
+  /** The last slot that was skipped, and that no checkpoint has covered since, or 0. */
+  #missingThrough = 0;
   #durableCommit = 0;
   #tokens = new DeduplicationTable();
   #configuration: EpochStart | undefined;
@@ -126,7 +126,7 @@ export class ImageReader {
     this.#base = 0;
     this.#commands = [];
     this.#staged = undefined;
-    this.#truncatedThrough = 0;
+    this.#missingThrough = 0;
     this.#durableCommit = 0;
     this.#tokens = new DeduplicationTable();
     this.#configuration = undefined;
@@ -148,7 +148,7 @@ export class ImageReader {
 
   /**
    * Moves past a gap left by deleted records, which can occur even after a checkpoint. A later
-   * record must declare the skipped slots truncated, or the `image` getter throws.
+   * checkpoint must cover the skipped slots, or the `image` getter throws.
    */
   #skipThrough(lastSkippedSlot: number): void {
     if (this.#base !== undefined && lastSkippedSlot <= this.#length) return;
@@ -159,6 +159,7 @@ export class ImageReader {
   #restartAfter(slot: number): void {
     this.#base = slot;
     this.#commands = [];
+    this.#missingThrough = slot;
   }
 
   #append(slot: number, command: Command): void {
@@ -180,6 +181,7 @@ export class ImageReader {
       // The new suffix starts before the first slot read so far, so it replaces all commands.
       this.#base = prefixLength;
       this.#commands = [];
+      this.#missingThrough = Math.min(this.#missingThrough, prefixLength);
     }
     this.#commands.length = prefixLength - (this.#base ?? 0);
     for (const command of entries) this.#commands.push(command);
@@ -203,7 +205,7 @@ export class ImageReader {
     // Skip earlier staged entries, which may be left from a write that a crash interrupted.
     if (start <= prefixLength)
       return this.#replaceSuffix(prefixLength, entries.slice(prefixLength - start));
-    this.#base = start;
+    this.#restartAfter(start);
     this.#commands = entries;
   }
 
@@ -230,6 +232,7 @@ export class ImageReader {
     if (this.#base === undefined || base > this.#length) this.#restartAfter(base);
     this.#durableCommit = Math.max(this.#durableCommit, durableCommit);
     this.#truncate(base);
+    if (base >= this.#missingThrough) this.#missingThrough = 0;
     const { epoch, members, storage } = configuration;
     const isLogMember = members.includes(replica) && !storage.includes(replica);
     // Versions up to 0.4 did not mark the tokens that a log replica had skipped.
@@ -242,7 +245,6 @@ export class ImageReader {
    * Truncates the log, but retains the idempotency tokens and configuration of the dropped slots.
    */
   #truncate(base: number): void {
-    this.#truncatedThrough = Math.max(this.#truncatedThrough, base);
     if (this.#base === undefined || base <= this.#base) return;
     this.#skipThrough(base);
     const count = base - this.#base;
@@ -260,12 +262,11 @@ export class ImageReader {
     this.#tokens.restore(tokens);
   }
 
-  /** Throws if slots are missing that no record has declared truncated. */
+  /** Throws if slots are missing, as when a disk has lost the checkpoint that allowed their deletion. */
   get image(): GroupImage {
     const base = this.#base ?? 0;
-    if (base > this.#truncatedThrough) {
-      throw new Malformed(`slots ${this.#truncatedThrough + 1} to ${base} are missing`);
-    }
+    if (this.#missingThrough > 0)
+      throw new Malformed(`slots up to ${this.#missingThrough} are missing`);
     return {
       promised: this.#promised,
       logBallot: this.#logBallot,

@@ -100,7 +100,7 @@ describe('the records of a group', () => {
     const record = singleRecord(encodeImageChange(before, after, 1));
     const reader = new ImageReader();
     reader.add(record);
-    expect(() => reader.image).toThrow('slots 1 to 1 are missing');
+    expect(() => reader.image).toThrow('slots up to 1 are missing');
     expect(() => reader.add(record)).toThrow(Malformed);
     const newReplicaReader = new ImageReader();
     newReplicaReader.add(replicaRecord('a-2'));

@@ -253,6 +253,23 @@ describe('the records of a group after truncation', () => {
     expect(() => stored.read()).toThrow(Malformed);
   });
 
+  it('are rejected if the checkpoint that allowed a deletion is lost', () => {
+    const stored = new StoredReplica();
+    const write = (): void =>
+      stored.apply({ kind: 'append', command: { kind: 'write', call: '', key: 'k', value: 'v' } });
+    write();
+    write();
+    stored.apply({ kind: 'checkpoint', fraction: 0 });
+    write();
+    stored.apply({ kind: 'commit', fraction: 1 });
+    stored.apply({ kind: 'truncate', fraction: 1 });
+    stored.apply({ kind: 'checkpoint', fraction: 0 });
+    stored.records.splice(0, 2);
+    expect(stored.read().tokens).toHaveLength(3);
+    stored.records.pop();
+    expect(() => stored.read()).toThrow('slots up to 2 are missing');
+  });
+
   it(
     'store a large change in several records, which take effect together or not at all',
     { tags: 'slow' },
