@@ -23,7 +23,7 @@ const stalledChecksMin = 3;
 
 export interface EvictorOptions {
   readonly state: () => Pick<State, 'log' | 'commit'>;
-  readonly floor: Pick<TruncationFloor, 'durableCommit' | 'truncatableThrough'>;
+  readonly floor: Pick<TruncationFloor, 'durableCommit' | 'droppableThrough'>;
   readonly evictedLog: EvictedLog;
   /** False while this replica itself needs its whole log. */
   readonly mayEvict: () => boolean;
@@ -42,7 +42,7 @@ export class Evictor {
   readonly #limits: MemoryLimits & Pick<Limits, 'floorMs'>;
   #samples: Sample[] = [];
   #expiredThrough = 0;
-  #truncatableThrough = 0;
+  #droppableThrough = 0;
   #stalledChecks = 0;
   #nextCheckMs = 0;
 
@@ -64,7 +64,7 @@ export class Evictor {
 
   #isWorthEvicting(slot: number): boolean {
     const { state, floor } = this.#options;
-    return slot > state().log.base && slot > floor.truncatableThrough;
+    return slot > state().log.base && slot > floor.droppableThrough;
   }
 
   tick(nowMs: number): void {
@@ -91,10 +91,10 @@ export class Evictor {
     this.#samples.push(sample);
     while ((this.#samples[0]?.atMs ?? Infinity) <= sample.atMs - this.#limits.evictAfterMs)
       this.#expiredThrough = this.#samples.shift()!.slot;
-    const { truncatableThrough } = this.#options.floor;
-    const hasAdvanced = truncatableThrough > this.#truncatableThrough;
+    const { droppableThrough } = this.#options.floor;
+    const hasAdvanced = droppableThrough > this.#droppableThrough;
     this.#stalledChecks = hasAdvanced ? 0 : this.#stalledChecks + 1;
-    this.#truncatableThrough = truncatableThrough;
+    this.#droppableThrough = droppableThrough;
   }
 
   /** The last slot that must go for the log to fit the limit on size, or 0. */
