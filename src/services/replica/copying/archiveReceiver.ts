@@ -9,6 +9,9 @@ import type { Permit } from './copySemaphore.ts';
 /** The copy releases its permit if the archive's first answer takes longer than this. */
 const firstAnswerMs = 500;
 
+/** The first answer came while other copies held all permits. */
+class PermitLent extends Error {}
+
 export interface ArchiveRequest {
   /** The items must reflect a slot from `slotMin` to `slotMax`. */
   readonly slotMin: number;
@@ -35,23 +38,31 @@ export class ArchiveReceiver {
   isInstalling = false;
   readonly #options: ArchiveReceiverOptions;
   #copying: Promise<void> | undefined;
-  #hasAnswer = false;
-  /** When the read began that has no answer yet. */
-  #readSinceMs: number | undefined;
-  #rejectRead: ((error: Error) => void) | undefined;
+  #read: { readonly sinceMs: number; readonly reject: (error: Error) => void } | undefined;
   #abortReason: Error | undefined;
+  /** True until the archive has answered. */
+  #mayLendPermit = true;
 
   constructor(options: ArchiveReceiverOptions) {
     this.#options = options;
-    options.permit.acquire(() => {
-      this.#copying = options.copy({ wait: this.#wait, beginInstall: this.#beginInstall }).then(
+    this.#startWithPermit();
+  }
+
+  #startWithPermit(): void {
+    const { permit, copy } = this.#options;
+    this.#copying = undefined;
+    permit.acquire(() => {
+      this.#copying = copy({ wait: this.#wait, beginInstall: this.#beginInstall }).then(
         () => this.#finish(),
-        (error: Error) => this.#finish(error),
+        (error: Error) => {
+          const restarts = error instanceof PermitLent && this.#abortReason === undefined;
+          return restarts ? this.#startWithPermit() : this.#finish(error);
+        },
       );
     });
   }
 
-  /** Whether the copy has had its permit. */
+  /** False while the copy waits for its permit. */
   get hasStarted(): boolean {
     return this.#copying !== undefined;
   }
@@ -59,17 +70,16 @@ export class ArchiveReceiver {
   readonly #wait = <T>(read: Promise<T>): Promise<T> => {
     const { nowMs, onLateAnswer, permit } = this.#options;
     const sinceMs = nowMs();
-    const answer = read.finally(() => (this.#readSinceMs = undefined));
     return new Promise<T>((resolve, reject) => {
-      this.#readSinceMs = sinceMs;
-      this.#rejectRead = reject;
+      this.#read = { sinceMs, reject };
       if (this.#abortReason !== undefined) reject(this.#abortReason);
-      answer.then((value) => {
-        if (this.#abortReason !== undefined) return onLateAnswer(nowMs() - sinceMs);
-        this.#hasAnswer = true;
-        permit.acquire(() => resolve(value));
+      read.then((value) => {
+        this.#mayLendPermit = false;
+        if (this.#abortReason !== undefined) onLateAnswer(nowMs() - sinceMs);
+        else if (permit.tryAcquire()) resolve(value);
+        else reject(new PermitLent());
       }, reject);
-    });
+    }).finally(() => (this.#read = undefined));
   };
 
   readonly #beginInstall = (): void => {
@@ -83,18 +93,18 @@ export class ArchiveReceiver {
   }
 
   tick(): void {
-    if (this.#readSinceMs === undefined) return;
+    if (this.#read === undefined) return;
     const limitMs = this.#options.readLimitMs();
-    const waitedMs = this.#options.nowMs() - this.#readSinceMs;
+    const waitedMs = this.#options.nowMs() - this.#read.sinceMs;
     if (waitedMs > limitMs)
       this.#abandon(new Error(`a read had no answer for ${Math.round(limitMs / 1_000)} s`));
-    else if (waitedMs > firstAnswerMs && !this.#hasAnswer) this.#options.permit.release();
+    else if (waitedMs > firstAnswerMs && this.#mayLendPermit) this.#options.permit.release();
   }
 
   #abandon(reason: Error): void {
     if (this.#abortReason !== undefined) return;
     this.#abortReason = reason;
-    this.#rejectRead?.(reason);
+    this.#read?.reject(reason);
     if (!this.hasStarted) this.#finish(reason);
   }
 

@@ -7,8 +7,10 @@
  * permit is released or becomes preemptible.
  */
 export interface Permit {
-  /** Calls `run` once the permit is acquired, synchronously if it is held or one is free. */
+  /** Calls `run` once the permit is acquired, synchronously if one is free. */
   acquire(run: () => void): void;
+  /** Returns true if the permit is held, or was free and is held now. */
+  tryAcquire(): boolean;
   /**
    * Lets another copy take this permit when it needs one. The permit is then revoked, and
    * `onPreempted` is called.
@@ -54,10 +56,13 @@ export class CopySemaphore {
     const holder: Holder = { run: () => undefined, hasRun: false, onPreempted: undefined };
     return {
       acquire: (run) => {
-        if (this.#running.has(holder)) return run();
         holder.run = run;
         (holder.hasRun ? this.#resuming : this.#waiting).add(holder);
         this.#startWaiters();
+      },
+      tryAcquire: () => {
+        if (this.#running.size < this.#limit) this.#running.add(holder);
+        return this.#running.has(holder);
       },
       allowPreemption: (onPreempted) => {
         holder.onPreempted = onPreempted;

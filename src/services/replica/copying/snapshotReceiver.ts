@@ -75,6 +75,8 @@ export class SnapshotReceiver {
   #copyId = 0;
   /** The last key received. The next chunk starts after it. */
   #lastKey: string | null = null;
+  /** True until the source has answered. */
+  #mayLendPermit = true;
   #isRequestPending = false;
   #requestedMs = 0;
   #attempts = 0;
@@ -105,7 +107,7 @@ export class SnapshotReceiver {
     return this.#chunkCount;
   }
 
-  /** Whether the copy has had its permit, and so has asked the source for a snapshot. */
+  /** Whether the copy has asked the source for a snapshot, and is not waiting for its permit. */
   get hasStarted(): boolean {
     return this.#attempts > 0 || this.#chunkCount > 0;
   }
@@ -153,10 +155,17 @@ export class SnapshotReceiver {
     if (isOtherCopy) this.#abortInBackground();
     else if (this.#copyId === 0 && message.slot < (this.#options.slotMin?.() ?? 0))
       this.#requestNewSnapshot();
-    else {
-      this.#isRequestPending = false;
-      this.#options.permit.acquire(() => this.#acceptChunk(message));
-    }
+    else if (this.#options.permit.tryAcquire()) this.#acceptChunk(message);
+    else this.#restartWithPermit();
+  }
+
+  /** The wait may outlast the source's snapshot, so its first chunk is not kept. */
+  #restartWithPermit(): void {
+    this.#mayLendPermit = false;
+    this.#isRequestPending = false;
+    this.#attempts = 0;
+    this.#refusedAttempt = 0;
+    this.#options.permit.acquire(() => this.#requestChunk());
   }
 
   /**
@@ -172,6 +181,8 @@ export class SnapshotReceiver {
   #acceptChunk(chunk: ItemsMessage): void {
     if (this.#buffer.length >= bufferedChunksMax)
       throw new Error('snapshotReceiver: a chunk was requested while the buffer was full');
+    this.#mayLendPermit = false;
+    this.#isRequestPending = false;
     this.#timeoutMs =
       this.#attempts > 1 ? this.#timeoutMs : Math.max(initialTimeoutMs, this.#timeoutMs / 2);
     this.#attempts = 0;
@@ -242,7 +253,7 @@ export class SnapshotReceiver {
       this.#abortInBackground();
       return;
     }
-    if (this.#chunkCount === 0) this.#options.permit.release();
+    if (this.#mayLendPermit) this.#options.permit.release();
     this.#timeoutMs = Math.min(timeoutMsMax, 2 * this.#timeoutMs);
     this.#requestChunk();
   }

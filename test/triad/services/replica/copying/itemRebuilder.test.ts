@@ -134,16 +134,21 @@ it.each([
   archive.resolve();
   const chunk = { after: null, items: [], sum: chunkChecksum([]), last: true, tokens: [] };
   const from = { ...configuration, opened: 0 };
-  rebuilder.receive({ type: 'items', copy: 1, slot: base, base, from, ...chunk }, 'n2');
+  const answer = (copy: number): void =>
+    rebuilder.receive({ type: 'items', copy, slot: base, base, from, ...chunk }, 'n2');
+  answer(1);
   await vi.waitFor(() => expect(semaphore.waiting).toBe(2), { interval: 1 });
   // The wait for the permit is not the source's fault.
   for (const _ of Array(100)) {
     world.nowMs += 1_000;
     rebuilder.tick();
   }
-  expect([world.isRebuilt, rebuilder.isInstalling]).toEqual([false, false]);
+  expect([world.isRebuilt, rebuilder.retainAfter]).toEqual([false, Infinity]);
 
   second!.release();
+  // The source has dropped its first snapshot by now.
+  expect(rebuilder.isInstalling).toBe(false);
+  answer(2);
   await vi.waitFor(() => expect(started).toEqual(['second', 'third, after the rebuild']), {
     interval: 1,
     timeout: 4_000,
