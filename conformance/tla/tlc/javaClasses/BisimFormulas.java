@@ -1,4 +1,5 @@
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -14,11 +15,12 @@ import tlc2.tool.liveness.OrderOfSolution;
 import tlc2.tool.liveness.PossibleErrorModel;
 import tlc2.tool.liveness.TBGraph;
 import tlc2.tool.liveness.TBGraphNode;
+import tlc2.tool.liveness.TBPar;
 import tlc2.util.Vect;
 
 /**
  * TLC's own translation of "the behaviour is fair, and violates a property". This is the only class
- * that reads private fields of TLC. If they are not as expected, it throws, and TLC searches instead.
+ * that uses private members of TLC. If they are not as expected, it throws, and TLC searches instead.
  *
  * The translation is a list of alternatives. Each has a tableau over state predicates, and a list of
  * possible errors: the conditions that the steps of a violating cycle meet. The predicates in both
@@ -92,11 +94,10 @@ class BisimFormulas {
     List<BitSet> promises = new ArrayList<>();
     TBGraph tableau = solution.getTableau();
     // The class of a promise is not public.
-    int count = ((Object[]) solution.getPromises()).length;
-    for (int promise = 0; promise < count; promise++) {
+    for (Object promise : (Object[]) solution.getPromises()) {
       BitSet nodes = new BitSet();
       for (int index = 0; index < tableau.size(); index++)
-        nodes.set(index, tableau.getNode(index).getPar().isFulfilling(solution.getPromises()[promise]));
+        nodes.set(index, fulfils(tableau.getNode(index).getPar(), promise));
       promises.add(nodes);
     }
     return promises;
@@ -153,6 +154,16 @@ class BisimFormulas {
     List<LiveExprNode> parts = new ArrayList<>();
     for (int i = 0; i < vector.size(); i++) parts.add((LiveExprNode) vector.elementAt(i));
     return parts;
+  }
+
+  private static boolean fulfils(TBPar particle, Object promise) {
+    try {
+      Method method = TBPar.class.getDeclaredMethod("isFulfilling", promise.getClass());
+      method.setAccessible(true);
+      return (boolean) method.invoke(particle, promise);
+    } catch (ReflectiveOperationException error) {
+      throw new IllegalStateException("this version of TLC lacks the method isFulfilling");
+    }
   }
 
   private static Object field(Object owner, String name) {

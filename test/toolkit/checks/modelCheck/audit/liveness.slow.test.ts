@@ -1,13 +1,16 @@
 /** Tests the audit of temporal properties, and that it exposes faults of the engine. */
-import { writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { ZipBuffer } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { Auditor } from '../../../../../conformance/checks/modelCheck/audit/auditor.ts';
 import { auditSearch } from '../../../../../conformance/checks/modelCheck/audit/auditSearch.ts';
 import { checkModel } from '../../../../../conformance/checks/modelCheck/checkModel.ts';
 import type { ModelFiles } from '../../../../../conformance/checks/modelCheck/modelInput.ts';
 import type { StoredSearch } from '../../../../../conformance/tla/engine/search/searchTypes.ts';
+import { jarFor } from '../../../../../conformance/tla/tlc/jar.ts';
 import { createSpecFolder } from '../../../tla/spec/specFolder.ts';
 import { hasJava } from '../../../tlcPresent.ts';
 import { faultyCheckModel, faultyEngine, mutatedCode } from './faultyEngine.ts';
@@ -49,6 +52,19 @@ async function expectExposed(fault: LivenessFault): Promise<void> {
   const audit = await auditSearch(search!, auditor, { ...limits, checksDeadlock: true });
   await auditor.close();
   expect(audit.status, audit.reason).toBe('differed');
+}
+
+/** A TLC that works, but in which a private field of a tableau's node has another name. */
+async function jarWithRenamedField() {
+  const zip = new ZipBuffer(readFileSync((await jarFor({})).path));
+  const name = 'tlc2/tool/liveness/TBGraphNode.class';
+  const bytes = zip.get(name).contentSync().toString('latin1');
+  zip.addSync(name, Buffer.from(bytes.replace('statePreds', 'predicates'), 'latin1'));
+  const content = zip.toBufferSync();
+  const jar = join(folder, 'renamed.jar');
+  writeFileSync(jar, content);
+  const sha256 = createHash('sha256').update(content).digest('hex');
+  return { jar, environment: { ...process.env, TLA2TOOLS_JAR_SHA256: sha256 } };
 }
 
 describe.skipIf(!hasJava)('an audit of liveness', () => {
@@ -99,6 +115,15 @@ describe.skipIf(!hasJava)('an audit of liveness', () => {
       status: 'unsuitable',
       reason: expect.stringContaining('VIEW'),
     });
+  });
+
+  it('leaves the search to a TLC whose private fields differ, and says so', async () => {
+    const jar = await jarWithRenamedField();
+    const { search, caveats } = await checkModel(gate('StrongSpec'), { ...options, jar });
+    expect(search).toMatchObject({ verdict: 'ok', checker: 'tlc' });
+    expect(JSON.stringify(caveats)).toMatch(
+      /TLC repeated the whole search.*lacks the field statePreds/,
+    );
   });
 
   it('is not used with both checkers', { tags: 'full' }, async () => {
