@@ -29,6 +29,8 @@ const trialStatesCount = 200;
  * lower figure, because TLC must also catch up.
  */
 const warmSpeedUp = 2;
+/** With temporal properties, TLC spends most of its time on a graph on disk, which a trial omits. */
+const temporalSlowdown = 4;
 /** The checkers' speeds are compared again whenever the search has run this many times as long. */
 const trialIntervalFactor = 4;
 
@@ -139,6 +141,7 @@ export class AuditPlan {
     );
     const { workers = 1 } = this.#context.options;
     const threads = Math.min(machine().cores, workers === 'auto' ? Infinity : workers);
-    return trialSpeed * warmSpeedUp * threads > engineSpeed;
+    const slowdown = search.labelledGraph() ? temporalSlowdown : 1;
+    return (trialSpeed * warmSpeedUp * threads) / slowdown > engineSpeed;
   }
 }
