@@ -84,11 +84,11 @@ const writers = {
       // In DOT, \l ends a left-aligned line. The values are escaped before it is inserted.
       yield `  ${node} [label="${lines.map(escapeDot).join('\\l')}\\l"${filled}];\n`;
     }
-    for (const [from, to, label] of edgesOf(graph)) {
-      const { action, args } = labels[label]!;
-      const text = args.length === 0 ? action : `${action}(${args.join(', ')})`;
-      yield `  ${from} -> ${to} [label="${escapeDot(text)}"];\n`;
-    }
+    const labelTexts = labels.map(({ action, args }) =>
+      escapeDot(args.length === 0 ? action : `${action}(${args.join(', ')})`),
+    );
+    for (const [from, to, label] of edgesOf(graph))
+      yield `  ${from} -> ${to} [label="${labelTexts[label]}"];\n`;
     yield '}\n';
   },
 
@@ -122,5 +122,4 @@ const writers = {
   },
 };
 
-const escapeDot = (text: string): string =>
-  text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replace(/\s+/g, ' ');
+const escapeDot = (text: string): string => text.replaceAll('\\', '\\\\').replaceAll('"', '\\"');
