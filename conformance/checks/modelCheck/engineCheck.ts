@@ -109,8 +109,10 @@ async function stopped(
 
 function requireGraph(
   outcome: SearchOutcome,
-  { options }: CheckContext,
-  cause = 'it cannot list the arguments of the actions',
+  { options, model: { cfg } }: CheckContext,
+  cause = (cfg.symmetry ?? cfg.view) === undefined
+    ? 'it cannot list the arguments of the actions'
+    : 'only TLC does so under a SYMMETRY or a VIEW',
 ): SearchOutcome {
   if (options.output === undefined || outcome.graph || outcome.search.verdict !== 'ok')
     return outcome;

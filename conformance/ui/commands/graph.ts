@@ -1,6 +1,7 @@
 /** Defines the flags and help of `bisim graph`. */
 import { defineCommand, type CommandFlags } from './command.ts';
 import {
+  checkerFlag,
   specArgument,
   specConfig,
   specKindFlag,
@@ -20,6 +21,7 @@ const flags = {
       ' or .bisim',
   ),
   specKind: specKindFlag,
+  checker: checkerFlag,
   ...tlcFlags,
   cache: toggle('Reuse the cached graph when the inputs are unchanged', true),
 } as const;

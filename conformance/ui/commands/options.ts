@@ -243,7 +243,7 @@ export const tlcFlags = {
 
 export const checkerFlag = choice(
   ['auto', 'both', 'engine', 'tlc'],
-  'Which model checker to use: Bisim’s own engine, TLC, or both. auto is like both, but TLC confirms only a sample of a large safety model (default: the config’s checker, or else auto for check and both for other commands)',
+  'Which model checker to use: Bisim’s own engine, TLC, or both. auto is like both, but TLC confirms only a sample of a large model (default: the config’s checker, or else auto for check and graph, and both for other commands)',
 );
 
 export const checkerFlags = {

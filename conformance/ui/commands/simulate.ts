@@ -1,6 +1,7 @@
 /** Defines the flags and help of `bisim simulate`. */
 import { defineCommand } from './command.ts';
 import {
+  choice,
   integer,
   seed,
   specArgument,
@@ -25,6 +26,12 @@ const flags = {
       'output)',
   ),
   specKind: specKindFlag,
+  checker: choice(
+    ['engine', 'tlc'],
+    'Which model checker generates the behaviours. Bisim’s engine is faster, but gives other ' +
+      'behaviours for a seed, and checks no temporal property (default: TLC, or the engine if ' +
+      'TLC lacks an operator)',
+  ),
   ...tlcFlags,
 } as const;
 

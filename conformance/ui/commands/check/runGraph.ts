@@ -6,6 +6,7 @@ import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { failureFindings } from '../../../checks/modelCheck/modelFindings.ts';
 import type { StateGraph } from '../../../tla/graph/graph.ts';
 import { graphSummary, type GraphSummary } from '../../../tla/graph/graphSummary.ts';
+import { readConfiguredChecker } from '../../../project/config/projectSettings.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { formatColumns } from '../../../report/text/columns.ts';
@@ -47,14 +48,14 @@ export async function runGraph(
   const { cwd, environment } = context;
   if (flags.out !== undefined) requireGraphFormat(flags.out);
   const files = await resolveModelFiles(spec, flags.config, flags, context);
-  const policy = await readGapPolicy(
-    dirname(writtenModule(files.module)),
-    dirname(writtenCfg(files.cfg)),
-  );
+  const folders = [dirname(writtenModule(files.module)), dirname(writtenCfg(files.cfg))];
+  const policy = await readGapPolicy(...folders);
+  const checker = flags.checker ?? (await readConfiguredChecker(folders)) ?? 'auto';
   const progress = createChecksProgress({ sink: context.progress, environment, total: 1 });
   const run = progress.start(files.name);
   const result = await checkWithFlags(files, flags, context, {
     output: 'graph',
+    checker,
     onProgress: (tlcProgress) => run.report(tlcProgress),
     ...(flags.cache && { cache: new Cache() }),
   }).finally(() => {

@@ -54,6 +54,7 @@ export async function runSimulate(
   );
   const result = await checkWithFlags(files, flags, context, {
     output: 'traces',
+    ...(flags.checker && { checker: flags.checker }),
     mode: { simulate: { num, depth, seed } },
     cache: new Cache({ warn: () => undefined }),
   });
@@ -111,10 +112,7 @@ function buildOutcome(
     seed: flags.seed,
     ...distinctCounts(traces),
     files: [...written],
-    // Formatting these takes longer than writing the trace file, and only JSON needs them.
-    get traces() {
-      return reportedTraces(result, flags);
-    },
+    traces: reportedTraces(result, flags),
     ...(search.falseConjunct && { falseConjunct: search.falseConjunct }),
     prints: [...search.prints],
     warnings: warnings.map(modelWarningText),
