@@ -67,7 +67,6 @@ const tags = [
   { name: 'full', description: 'The gate leaves this case to `.ci/run --full`.' },
 ];
 
-/** Projects do not extend the root config: they would inherit `maxWorkers`, and ignore `--maxWorkers`. */
 const common = {
   // The commands that Bisim prints must not depend on the package manager that runs the tests.
   env: { ...certificateVariables, npm_config_user_agent: '' },
@@ -151,12 +150,11 @@ export default defineConfig(({ mode }) => {
   const hasFilter = parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0;
   const files = testFiles.filter((path) => hasFilter || (modes[mode]?.(path) ?? true));
   const omitted = testFiles.length - files.length;
-  const settings = mode === 'first' && !hasFilter ? { tagsFilter: ['!slow && !full'] } : {};
+  const tier = mode === 'first' && !hasFilter ? { tagsFilter: ['!slow && !full'] } : {};
   const report = mode in modes && mode !== 'first' ? `vitest-${mode}` : 'vitest';
   return {
     test: {
       tags,
-      maxWorkers: workersFor(mode),
       reporters: ['default', 'json', ...(omitted > 0 ? [omissionReporter(omitted)] : [])],
       outputFile: { json: `reports/${report}.json` },
       globalSetup: [
@@ -166,7 +164,8 @@ export default defineConfig(({ mode }) => {
       ],
       // The recorded costs say nothing about the long tier.
       ...(mode in modes && { sequence: { sequencer: CostSequencer } }),
-      projects: projectsFor(files, settings),
+      // A project does not inherit `maxWorkers`, and by default has only one worker on two cores.
+      projects: projectsFor(files, { ...tier, maxWorkers: workersFor(mode) }),
     },
   };
 });
