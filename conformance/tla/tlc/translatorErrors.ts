@@ -4,6 +4,7 @@ import { diagnosedError, type UsageError } from '../../base/errors/usageError.ts
 import { closestName } from '../../base/text/closestName.ts';
 import { findDeclaration } from '../modules/algorithmVariables.ts';
 import { explainStatement } from './statementMistakes.ts';
+import type { TranslatorFault } from '../modules/translatorFaults.ts';
 import { moduleMapOf } from '../modules/moduleMap.ts';
 
 const placePattern = /,?\s*(?:\b(?:found )?(?:at|in|on) )?\bline (\d+)(?:, column (\d+))?/g;
@@ -57,6 +58,19 @@ export function reservedNameError(file: string, text: string, name: string): Usa
     message: `PlusCal reserves the name ${name}, so the translation does not do what the algorithm says`,
     ...(place ? writtenExcerpt(file, text, place) : { file }),
     fix: `Rename the variable ${name}.`,
+  });
+}
+
+export function mistranslationError(
+  file: string,
+  text: string,
+  { place, effect, wayAround }: TranslatorFault,
+): UsageError {
+  return diagnosedError('pluscal', {
+    severity: 'error',
+    message: `the PlusCal translator would ${effect}`,
+    ...writtenExcerpt(file, text, { line: place.line, column: place.col }),
+    fix: wayAround,
   });
 }
 
