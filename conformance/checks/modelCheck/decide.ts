@@ -18,6 +18,7 @@ import { compositionProperty } from '../../tla/tlc/features.ts';
 import { hasIoCode } from '../../tla/tlc/sideEffects.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
+import { findRepeatedDraw } from './randomChoice.ts';
 import { findSilentReader, withTlcInputs } from './tlcInputs.ts';
 import { findMissingLog } from './traceSpec/specKind.ts';
 import { engineAloneNote } from './warnings.ts';
@@ -58,7 +59,7 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
   const missingLog = findMissingLog(context);
   if (missingLog !== undefined) return missingLog;
   const choice = chooseChecker(options, {
-    tlcLimitation: findTlcLimitation(context),
+    tlcLimitation: findTlcLimitation(context) ?? (await findRepeatedDraw(context)),
     mayReadLog: model.closure.some((path) => readModule(path).includes('ndJsonDeserialize')),
   });
   if (choice.type === 'limited')

@@ -1,6 +1,6 @@
 // Finds the expression on which TLC and the engine diverge, for the message that reports their
-// disagreement. It never changes a verdict and stays within the given limits. If it finds no
-// expression, the message gives the reason.
+// disagreement. It stays within the given limits. If it finds no expression, the message gives the
+// reason.
 
 import { writtenLocation } from '../../tla/tlc/writtenLocations.ts';
 import {
@@ -122,7 +122,7 @@ async function compareWithTlcGraph(
   return graph && runYielding(divergenceInGraph(program, graph), request);
 }
 
-async function formatDivergence(
+export async function formatDivergence(
   divergence: Divergence,
   program: Program,
   request: TlcRequest,

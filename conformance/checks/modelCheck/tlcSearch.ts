@@ -61,10 +61,24 @@ export async function tlcSearch(
   const outcome = await withCheckpoints(context, (run) =>
     search({ ...run, coverage, omitsGraph: !graph }, context),
   );
-  if (outcome.tlc.verdict !== 'ok') return explainFailure(outcome, context);
-  const pass = toSearchOutcome(outcome);
-  return { ...pass, search: rejectVacuousPass(pass, context) };
+  if (outcome.tlc.verdict === 'ok') {
+    const pass = toSearchOutcome(outcome);
+    return { ...pass, search: rejectVacuousPass(pass, context) };
+  }
+  const failure = await explainFailure(outcome, context);
+  const { options } = context;
+  // The counterexample of a distributed search may be truncated.
+  if (failure.search.verdict !== 'violation' || isTlcOnly(options) || options.run) return failure;
+  const { refuteViolation } = await import('./refuteViolation.ts');
+  return {
+    ...failure,
+    search: await refuteViolation(failure.search, context, tlcOptions(context)),
+  };
 }
+
+/** A Java override may differ from the definition that the engine would evaluate. */
+const isTlcOnly = ({ checker, allowOverrides }: ModelCheck): boolean =>
+  checker === 'tlc' || allowOverrides === true;
 
 export const explainFailure = (
   outcome: TlcOutcome,
@@ -312,7 +326,7 @@ async function confirmViolation(outcome: TlcOutcome, context: CheckContext): Pro
     ...options.files,
     ...jarAndSignal(options),
     cfg: model.cfg,
-    isTlcOnly: options.checker === 'tlc' || options.allowOverrides === true,
+    isTlcOnly: isTlcOnly(options),
     // A Java override may differ from the definition that the engine would evaluate.
     namesProperty: options.explain !== false && options.allowOverrides !== true,
     ...(simulationOptions(options) && { repeatSimulation }),

@@ -24,6 +24,8 @@ export interface Divergence {
   readonly description: string;
   /** The state in which they diverge, or the two states of the step. */
   readonly states: readonly State[];
+  /** Set if the engine finds a property or a constraint false, which TLC's trace may merely pass by. */
+  readonly isFalseInEngine?: true;
 }
 
 interface ActionLabel {
@@ -124,7 +126,8 @@ class Comparison {
   }
 
   falseOnlyInEngine({ name, span }: Property, states: readonly State[]): Divergence {
-    return { at: span, description: `the engine finds ${name} false, TLC does not`, states };
+    const description = `the engine finds ${name} false, TLC does not`;
+    return { at: span, description, states, isFalseInEngine: true };
   }
 
   falseOnlyInTlc(
@@ -158,6 +161,9 @@ export function* divergenceAlongTrace(
     if (program.variables.some((name) => step.state[name] === undefined)) return undefined;
     const next = parseState(program.variables, step.state);
     const successor = comparison.successorsOf(current).get(comparison.idOf(next));
+    // A lasso may stutter.
+    if (successor === undefined && current && comparison.idOf(current) === comparison.idOf(next))
+      continue;
     if (successor === undefined) return comparison.stepOnlyInTlc(current, next, step);
     const states = stepStates(current, next);
     // TLC also checks properties in a state that violates the constraints.

@@ -32,6 +32,10 @@ VARIABLE n
 Init == n = 0
 Count == n' = (n + 1) % 7
 Jump == n' = ${miscomputedNine}
+Stay == n' = 10 - ${miscomputedNine}
+Rises == n < 10
+Fair == Init /\ [][Count]_n /\ WF_n(${miscomputedNine} = 9 /\ Count)
+Leaves == <>(n = 1)
 Low == n < 5
 Moves == n # 0 \/ ${miscomputedNine} = 9
 Asserted == Assert(Low, "high")
@@ -114,7 +118,7 @@ describe.skipIf(!hasJava)('check', () => {
       expect(findings.gaps.find(({ id }) => id === 'tlc-only')?.next).toMatch(/^Rewrite/);
       expect(opinion).toMatchObject({
         status: 'unavailable',
-        reason: expect.stringContaining('RandomElement of module TLC (Model.tla:10)'),
+        reason: expect.stringContaining('RandomElement of module TLC (Model.tla:14)'),
       });
     },
   );
@@ -241,9 +245,37 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
     },
   );
 
-  it('is named in a warning if only TLC finds a violation', { tags: 'full' }, async () => {
-    const { exitCode, warnings } = await check('INIT Init NEXT Count INVARIANT Moves');
-    expect([exitCode, warnings]).toEqual([1, [expect.stringContaining('TLC finds Moves false')]]);
+  it.each([
+    ['a step', 'INIT Init NEXT Stay INVARIANT Rises', 'TLC takes this step'],
+    ['a false invariant', 'INIT Init NEXT Count INVARIANT Moves', 'TLC finds Moves false'],
+  ])('is not a violation if TLC has invented %s', async (_, cfg, reason) => {
+    expect(await check(cfg)).toMatchObject({
+      exitCode: 4,
+      kind: 'disagreement',
+      message: expect.stringContaining(reason),
+    });
+  });
+
+  it('is not a violation in a simulation either', { tags: 'full' }, async () => {
+    const model = await modelOptions('INIT Init NEXT Stay INVARIANT Rises');
+    const mode = { simulate: { num: 1, depth: 3, seed: 1 } };
+    expect(await checkBoth(model, { mode })).toMatchObject({ kind: 'disagreement' });
+  });
+
+  it('is not a violation if TLC alone finds an assumption false', { tags: 'full' }, async () => {
+    const module = await writeModule(
+      'Assumed',
+      'VARIABLE n\nASSUME [{1} -> {}] = [{2} -> {}]\nInit == n = 1\nNext == UNCHANGED n',
+    );
+    const model = { ...(await modelOptions('INIT Init NEXT Next')), module };
+    expect(await checkBoth(model)).toMatchObject({ kind: 'disagreement' });
+  });
+
+  it('is not a violation if TLC takes an unfair behaviour for fair', { tags: 'full' }, async () => {
+    expect(await check('SPECIFICATION Fair PROPERTY Leaves')).toMatchObject({
+      exitCode: 4,
+      message: expect.stringContaining('TLC takes this behaviour for fair'),
+    });
   });
 
   it('is not reported as a liveness violation', { tags: 'full' }, async () => {
