@@ -26,7 +26,7 @@ import type { GoalResult } from '../../tla/transitions/goalSchema.ts';
 import { cacheKey, type Cache } from '../../base/cache/cache.ts';
 import { isUnchanged } from '../../base/cache/contentHash.ts';
 import { UsageError } from '../../base/errors/usageError.ts';
-import { formatCfg } from '../../tla/spec/cfg.ts';
+import { formatCfg, namesIn } from '../../tla/spec/cfg.ts';
 import type { GoalSpec } from '../../tla/transitions/goals.ts';
 import { findInputGaps } from './inputGaps.ts';
 import { jarFor, type Jar } from '../../tla/tlc/jar.ts';
@@ -203,8 +203,10 @@ async function createContext(
   const source = { ...files, jar: { ...options.jar, jar: jar.path }, ...(signal && { signal }) };
   const writtenCfg = options.originalFiles?.cfg ?? cfg;
   const inputGaps = await findInputGaps({ ...source, cfg: writtenCfg }, original.cfg);
+  const goals = hasGoalSearch(options) ? namesIn(original.cfg, 'possible') : [];
+  const reach = [...new Set([...(options.reach ?? []), ...goals])];
   return {
-    options: { ...options, files },
+    options: { ...options, files, ...(goals.length > 0 && { reach }) },
     model: applyOptions(original, options, jar),
     original,
     inputGaps,
@@ -239,9 +241,10 @@ function rejectUnfitChecker(options: ModelCheckOptions): void {
  * means TLC 1.8). The cfg's original text is preserved unless something changes.
  */
 function applyOptions(model: ModelInput, options: ModelCheckOptions, jar: Jar): ModelInput {
-  const { alias, postcondition, ...rest } = model.cfg;
+  const { alias, postcondition, possible, ...rest } = model.cfg;
   const cfg = {
     ...rest,
+    ...(possible !== undefined && !hasGoalSearch(options) && { possible }),
     ...(alias !== undefined && jar.rolling && options.alias !== false && { alias }),
     ...(postcondition !== undefined &&
       !options.budget &&
@@ -253,10 +256,13 @@ function applyOptions(model: ModelInput, options: ModelCheckOptions, jar: Jar): 
   return cfgText === formatCfg(model.cfg) ? model : { ...model, cfg, cfgText };
 }
 
+const hasGoalSearch = ({ mode, allowOverrides }: ModelCheckOptions): boolean =>
+  typeof mode !== 'object' && !allowOverrides;
+
 async function prepareModelGoals({ options, jar }: CheckContext): Promise<GoalSpec | undefined> {
-  const { files, reach = [], mode, allowOverrides } = options;
+  const { files, reach = [] } = options;
   if (reach.length === 0) return undefined;
-  if (typeof mode === 'object' || allowOverrides) {
+  if (!hasGoalSearch(options)) {
     const message = '--reach needs a breadth-first search without Java overrides';
     throw new UsageError('flags', message, 'Omit --simulate, --dfid and --allow-overrides.');
   }

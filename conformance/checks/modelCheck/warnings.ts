@@ -117,6 +117,7 @@ function skippedSections({ checker }: SearchResult, { original, model, jar }: Ch
   return sectionList.flatMap(({ field, keywords: [keyword], isOptional, needsRolling }) => {
     const [name] = namesIn(original.cfg, field);
     if (name === undefined || ['alias', 'properties', 'symmetry'].includes(field)) return [];
+    if (field === 'possible' && model.cfg.possible === undefined) return [];
     const isEvaluated = isOptional
       ? needsRolling && jar.rolling && checker === 'tlc'
       : namesIn(model.cfg, field).length > 0;

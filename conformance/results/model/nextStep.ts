@@ -18,7 +18,7 @@ export function nextStep(kind: string, tlcMessage = ''): string {
     disagreement:
       'Either evaluator may be wrong. Check the expression by hand, or run TLC 1.8 with --jar; docs/bisim/reference/checkers.md lists the known TLC bugs.',
     unsupported:
-      'Replace the operator in the cfg (Name <- YourDefinition), or put CommunityModules-deps.jar next to the spec and run bisim check with --allow-overrides and the --jar of TLC 1.8.',
+      'Replace the operator in the cfg (Name <- YourDefinition, or Name <- [Module] YourDefinition if Module is instantiated), or put CommunityModules-deps.jar next to the spec and run bisim check with --allow-overrides and the --jar of TLC 1.8.',
     timeout: 'Make the model smaller, or raise timeoutMs in bisim.config.ts.',
     memory: 'Make the model smaller, or raise memoryMb in bisim.config.ts.',
     states: 'Make the model smaller, or raise the limit on states.',

@@ -39,6 +39,8 @@ export const cfgSections = {
   },
   periodic: { keywords: ['_PERIODIC'], takes: 'name', needsRolling: true, isOptional: true },
   reward: { keywords: ['_RL_REWARD'], takes: 'name', needsRolling: true, isOptional: true },
+  // A search of all states takes these for goals.
+  possible: { keywords: ['_POSSIBLE'], takes: 'words', needsRolling: true, isOptional: true },
   // TLC parses these two and never evaluates them.
   type: { keywords: ['TYPE'], takes: 'name', isOptional: true },
   typeConstraint: { keywords: ['TYPE_CONSTRAINT'], takes: 'name', isOptional: true },

@@ -25,7 +25,7 @@ const strictLet = (name: string, value: string, body: string): string =>
   tla`(CHOOSE ${name}Result \in {${body} : ${name} \in {${value}}} : TRUE)`;
 
 /** Evaluates `step` for each `$x` of the set in TLC's order, with the result so far in `$acc`. */
-const foldOver = (set: string, base: string, step: string): string => tla`
+export const foldOver = (set: string, base: string, step: string): string => tla`
   LET RECURSIVE $fold(_, _)
       $fold($rest, $acc) == IF $rest = {} THEN $acc ELSE
         LET $x == CHOOSE $any \in $rest : TRUE
@@ -90,7 +90,7 @@ const graphOperators = (edge: string): Replacement[] => [
   ],
 ];
 
-const expandDefinition = (definition: string): string =>
+export const expandDefinition = (definition: string): string =>
   definition.replace(/\s+/g, ' ').replaceAll('$', replacementPrefix);
 
 /** The definitions of the folds over functions. The stub for the module Functions uses them too. */
@@ -119,6 +119,13 @@ const replacements = new Map<string, readonly Replacement[]>(
         /^IF pos = 0\s+THEN n\s+ELSE LET odd/,
         tla`shiftR($n, $by) == IF $by % 32 = 0 THEN $n ELSE
           (IF $n < 0 THEN ($n \div 2) + 2^30 + 2^30 ELSE $n \div 2) \div 2^(($by % 32) - 1)`,
+      ],
+    ],
+    Combinatorics: [
+      [
+        /^factorial\[n\] \\div/,
+        tla`choose($n, $k) == IF $k > $n THEN 0 ELSE
+          ${foldOver('1..(IF 2 * $k > $n THEN $n - $k ELSE $k)', '1', tla`($acc * ($n + 1 - $x)) \div $x`)}`,
       ],
     ],
     FiniteSetsExt: [

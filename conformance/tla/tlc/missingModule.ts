@@ -3,14 +3,9 @@
 
 import { furtherSequenceOperators, isCommunityModule } from '../modules/communityNames.ts';
 
-const apalacheModules = new Set(['Apalache', 'Variants', 'Option', 'ApalacheFolds']);
-
 const libraryHint =
   'pass its folder with --library FOLDER, or list it under `libraries` in the config';
 const communityHint = 'add --community (or `community: true` to the config), which downloads them';
-
-export const isKnownModule = (name: string): boolean =>
-  isCommunityModule(name) || apalacheModules.has(name);
 
 /** Undefined if `message` is not about a missing module. */
 export function missingModuleHint(message: string): string | undefined {
@@ -22,6 +17,5 @@ export function missingModuleHint(message: string): string | undefined {
   if (name === undefined) return undefined;
   if (isCommunityModule(name))
     return `${name} is one of the CommunityModules: ${communityHint}; or ${libraryHint}.`;
-  if (apalacheModules.has(name)) return `${name} comes with Apalache: ${libraryHint}.`;
   return `Put ${name}.tla beside the spec; or ${libraryHint}.`;
 }

@@ -11,6 +11,8 @@ import type { TlcOutput } from './result.ts';
 /** The arity of each placeholder operator, by module. */
 const placeholders = new Map<string, Readonly<Record<string, number>>>(
   Object.entries({
+    // These stand for any value, which only a symbolic checker can consider.
+    Apalache: { Gen: 1, Guess: 1 },
     CSV: { CSVRead: 3, CSVRecords: 1, CSVWrite: 3, CSVWriteRecord: 4 },
     GraphViz: { DotDiGraph: 3 },
     IOUtils: {
@@ -61,7 +63,7 @@ export function placeholderArity(module: string, name: string): number | undefin
 }
 
 const placeholderBodyPattern =
-  /^\s*(?:TRUE\b|FALSE\b|CHOOSE \w+ ?(?::|\\in\s+(?:\{ f \\in|Int\b|Nat\b|STRING\b|\[))|\d|""|<< ?>>|\{ ?\}|\[ ?x \|-> 0|IF DOMAIN value = \{\})/;
+  /^\s*(?:TRUE\b|FALSE\b|CHOOSE \w+ ?(?::|\\in\s+(?:\{ f \\in|Int\b|Nat\b|STRING\b|\[|\w+ ?: TRUE))|\d|""|<< ?>>|\{ ?\}|\[ ?x \|-> 0|IF DOMAIN value = \{\})/;
 
 const guardMarker = 'whose Java code is not loaded';
 
@@ -130,6 +132,12 @@ function findGuardedOperator(text: string): string | undefined {
 export function stoppedAtPlaceholder(output: TlcOutput): TlcOutput | undefined {
   const operator = findGuardedOperator(output.message ?? '');
   if (operator === undefined) return undefined;
+  if (operator.endsWith(' Apalache')) {
+    const message = `${operator} stands for any value, which only Apalache can consider.`;
+    // The location is in our own module.
+    const { location: _, ...rest } = output;
+    return { ...rest, verdict: 'error', kind: 'evaluation', message, placeholder: operator };
+  }
   const message = `${operator} cannot be evaluated: its TLA+ definition is only a placeholder for Java code, which is not loaded.`;
   return { ...output, verdict: 'unknown', kind: 'unsupported', message, placeholder: operator };
 }

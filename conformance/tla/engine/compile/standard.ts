@@ -67,6 +67,7 @@ const functions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
  * conformance/tla/tlc/javaDefinitions.ts with faster loops.
  */
 const loopFunctions: Readonly<Record<string, string>> = {
+  ApaFoldSeqLeft: 'foldLeft',
   FoldBag: 'foldBag',
   FoldFunction: 'foldFunction',
   FoldFunctionOnSet: 'foldFunctionOnSet',

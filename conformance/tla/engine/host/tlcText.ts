@@ -1,9 +1,10 @@
 import { Atom, FcnLike, isRecord, show, type TlcOrder, type Value } from '../value/value.ts';
-import { asSet } from '../value/sets.ts';
+import { asSet, Interval } from '../value/sets.ts';
 
 /** Formats a value as TLC prints it after normalization. */
 export function tlcText(value: Value, order: TlcOrder): string {
   if (typeof value !== 'object' || value instanceof Atom) return show(value);
+  if (value instanceof Interval) return `${value.from}..${value.to}`;
   const text = (part: Value): string => tlcText(part, order);
   if (!(value instanceof FcnLike))
     return `{${asSet(value).materialize().ordered(order).map(text).join(', ')}}`;

@@ -6,7 +6,8 @@
 import { basename } from 'node:path';
 import type { Diagnostic } from '../../../base/errors/diagnostic.ts';
 import { limitAdvice } from '../../tlc/limitAdvice.ts';
-import { isKnownModule, missingModuleHint } from '../../tlc/missingModule.ts';
+import { isCommunityModule } from '../../modules/communityNames.ts';
+import { missingModuleHint } from '../../tlc/missingModule.ts';
 import type { TlcLocation } from '../../tlc/result.ts';
 import { closestName } from '../../../base/text/closestName.ts';
 import {
@@ -186,7 +187,7 @@ function explainModuleError(message: string, texts: SpecTexts): Diagnostic | und
       closestName(use.text, [...standardModules, ...siblings, ...communityImports.keys()]) ??
       (/^Sets?$/.test(use.text) ? 'FiniteSets' : standardModuleOf(use.text));
     const hint = missingModuleHint(message)!;
-    const isUnknown = !isKnownModule(use.text);
+    const isUnknown = !isCommunityModule(use.text);
     const fix =
       similar && isUnknown && `Did you mean ${similar}? Write: ${module.rewrite(use, similar)}`;
     const diagnostic = module.error(use, `the module ${missing} cannot be found`, fix || hint);

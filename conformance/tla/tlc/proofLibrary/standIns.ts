@@ -1,8 +1,9 @@
-// Generates stand-ins (substitute modules) for the TLAPS proof library and the I/O modules that a
-// spec imports, so that the spec can be checked without installing them. A module that the user
-// provides always takes precedence.
+// Generates stand-ins (substitute modules) for the TLAPS proof library, the I/O modules and the modules
+// of Apalache that a spec imports, so that the spec can be checked without installing them. A module
+// that the user provides always takes precedence.
 
 import { withoutComments } from '../../modules/specText.ts';
+import { apalacheModules } from '../apalacheModules.ts';
 import { ioModules } from '../ioModules.ts';
 import { libraryModules, type LibraryModule } from './modules.ts';
 
@@ -86,7 +87,7 @@ export function proofStandIns(roots: readonly string[], read: ReadModule): Map<s
   // Every word is treated as a possible import, because an unused stand-in is harmless.
   reachableFrom(roots, (name) => {
     const text = read(name);
-    const module = libraryModules.get(name) ?? ioModules.get(name);
+    const module = libraryModules.get(name) ?? ioModules.get(name) ?? apalacheModules.get(name);
     if (text !== undefined) sources.set(name, text);
     else if (module) missingModules.set(name, module);
     return text === undefined ? (module?.extends ?? []) : words(text);

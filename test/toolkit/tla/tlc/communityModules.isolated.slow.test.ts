@@ -158,7 +158,6 @@ describe.skipIf(!hasJava)('a spec that needs the modules', () => {
 describe('missingModule', () => {
   it.each([
     ['SequencesExt', /CommunityModules: add --community/],
-    ['Apalache', /comes with Apalache/],
     ['Mine', /Put Mine.tla beside the spec/],
   ])('suggests where to get %s', (name, advice) => {
     const message = `Cannot find source file for module ${name} imported in module Sort.`;

@@ -17,6 +17,7 @@ const { writeModule } = createSpecFolder();
 const modules = {
   Base: 'EXTENDS Integers, Sequences, FiniteSets, TLC\nMapThenFoldSet(v) == 0\nMapThenFoldBag(v) == 0',
   BagsExt: 'FoldBag(f(_,_), z, b) ==\n  (* A comment. *)\n  MapThenFoldBag(0)',
+  Combinatorics: 'factorial == <<>>\nchoose(n, k) == factorial[n] \\div 1',
   FiniteSetsExt: 'FoldSet(f(_,_), z, s) == MapThenFoldSet(0)',
   Functions: 'FoldFunction(f(_,_), z, s) == MapThenFoldSet(0)',
   UndirectedGraphs: 'ConnectedComponents(g) == LET IsCC(s) == 0 IN 0',
@@ -47,6 +48,7 @@ ASSUME FoldSet(Cons, <<>>, {3,1,2}) = <<3,2,1>> /\ FoldFunction(Cons, <<>>, <<4,
 ASSUME FoldLeft(Append, <<>>, <<4,5>>) = <<4,5>> /\ FoldRight(Cons, <<4,5>>, <<>>) = <<4,5>>
 ASSUME SelectInSubSeq(<<1,2,1,1,1>>, 2, 4, LAMBDA e: e = 1) = 3 /\ SelectLastInSubSeq(<<1,2,1,1,1>>, 2, 4, LAMBDA e: e = 1) = 4
 ASSUME SelectInSeq(<<>>, LAMBDA e: TRUE) = 0 /\ SelectLastInSeq(<<1,1,2>>, LAMBDA e: e = 1) = 2
+ASSUME choose(0, 1) = 0 /\ choose(3, 0) = 1 /\ choose(5, 2) = 10 /\ choose(20, 17) = 1140
 ASSUME FoldLeft(+, 0, [i \in 1..50 |-> 1]) = 50
 ASSUME ReplaceAllSubSeqs("x", "ab", "cababd") = "cxxd" /\ ReplaceAllSubSeqs("x", "", "ab") = "xaxb" /\ ReplaceFirstSubSeq("x", "b", "abb") = "axb"
 ASSUME (5 | (-8)) = -3 /\ ((-5) & (-2)) = -6 /\ (6 ^^ 3) = 5 /\ shiftR(-1, 28) = 15 /\ shiftR(9, 1) = 4
