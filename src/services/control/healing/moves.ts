@@ -77,7 +77,11 @@ export function planMoves(
     const replicaCount = replicaCounts.get(node);
     if (replicaCount !== undefined) replicaCounts.set(node, replicaCount + delta);
   };
-  for (const group of groups) for (const node of group.nodes) adjustCounts(node, 1, group);
+  for (const group of groups) {
+    // Healing is about to give a node the replicas that it is copying.
+    const arriving = group.isStuck ? (group.copying ?? []) : [];
+    for (const node of new Set([...group.nodes, ...arriving])) adjustCounts(node, 1, group);
+  }
   // Cap a node at twice the average share, because the first node of a new zone cannot hold every
   // group.
   const stayingCount = storageNodes.filter(({ leaving }) => leaving !== true).length;

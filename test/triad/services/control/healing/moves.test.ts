@@ -159,4 +159,15 @@ describe('moves in three zones of two nodes', () => {
       23, 9, 11, 13,
     ]);
   });
+
+  it('count the replicas that healing is copying to a node', () => {
+    const nodes = ['n1', 'n2', 'n3', 'n4'].map((id) => makeNode(id, id));
+    const healthy = [1, 2].map((number) => ({ number, nodes: ['n1', 'n2', 'n3'] }));
+    const healing = (copying: readonly string[]) =>
+      [3, 4, 5].map((number) => ({ number, nodes: ['n1', 'n2'], isStuck: true, copying }));
+    const movesWith = (copying: readonly string[]) =>
+      planMoves(nodes, [...healthy, ...healing(copying)], isAlwaysReachable).size;
+    expect(movesWith([])).toBe(2);
+    expect(movesWith(['n4'])).toBe(1);
+  });
 });
