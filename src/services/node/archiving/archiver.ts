@@ -9,7 +9,7 @@
  * - Two replicas that both believe they lead do no harm, because they archive the same entries (see
  *   src/storage/archive/archive.ts).
  *
- * Leaders archive every 4 MB or five seconds, retrying with backoff up to a minute. A node uploads
+ * Leaders archive every 4 MB or five seconds, retrying with backoff up to 15 seconds. A node uploads
  * four small segments at once, or one large one, so a slow store produces larger segments rather
  * than more. To protect request latency, work proceeds in 64 KB pieces at a pace that clears the
  * backlog in four seconds, and files are synced every megabyte.
@@ -65,7 +65,8 @@ const jobsMax = 4;
  */
 const concurrentBytesMax = 1 << 20;
 const backoffMsMin = 1_000;
-const backoffMsMax = 60_000;
+/** No log is truncated before the next attempt, even if the store has long recovered. */
+const backoffMsMax = 15_000;
 
 /**
  * The archive ends before the first slot that is still in this replica's log, so the slots in

@@ -274,10 +274,11 @@ describe('the archiver', () => {
     };
     const replicas = new Map([[1, leaderWith(logOf(5))]]);
     const { archiver, advanceAndSettle, healthReports } = setUpArchiver(replicas, store);
-    for (let minute = 0; minute < 10; minute += 1) await advanceAndSettle(60_000);
+    for (let second = 0; second < 600; second += 5) await advanceAndSettle(5_000);
     expect(archiver.lastArchivedSlotOf(1)).toBe(0);
-    expect(puts).toBeGreaterThan(3);
-    expect(puts).toBeLessThan(20);
+    // After a few quicker attempts, there are four in a minute.
+    expect(puts).toBeGreaterThan(38);
+    expect(puts).toBeLessThan(45);
     expect(healthReports).toEqual(['no such host']);
     expect([archiver.failing?.message, archiver.failures]).toEqual(['no such host', puts]);
     expect(archiver.msSinceLastSuccess).toBe(600_000);
