@@ -41,6 +41,18 @@ export class ItfValueError extends Error {
 /** ITF requires `#bigint` for every integer. NDJSON traces use JSON numbers where those are exact. */
 export type IntegerForm = 'bigint' | 'number';
 
+/**
+ * The name of the model value that Apalache would write as this string. It appends the type to an
+ * uninterpreted constant, as in `a1_OF_ACCEPTOR`, and writes `a1` of a cfg as `ModelValue_a1`.
+ */
+function apalacheNameIn(text: string): string | undefined {
+  const match = /^(?:ModelValue_(\w+)|(\w+)_OF_\w+)$/.exec(text);
+  return match?.[1] ?? match?.[2];
+}
+
+/** Apalache and Quint write these sets by name, which would otherwise parse as a model value. */
+const infiniteSets = ['Int', 'Nat', 'STRING'];
+
 /** Formats values from one `ValueTable` as ITF. */
 export class ItfValueWriter {
   /** The model values that are written as strings. */
@@ -55,7 +67,8 @@ export class ItfValueWriter {
     this.integerForm = integerForm;
     this.store = values.store;
     const { strings, models } = collectNames(this.store, ids);
-    this.modelValues = [...models].filter((name) => !strings.has(name)).sort();
+    const taken = new Set([...strings].flatMap((text) => [text, apalacheNameIn(text)]));
+    this.modelValues = [...models].filter((name) => !taken.has(name)).sort();
     this.modelValuesAsStrings = new Set(this.modelValues);
   }
 
@@ -184,8 +197,7 @@ export class ItfValueReader {
 
   private parseString(text: string): number {
     if (this.modelValues.has(text)) return this.store.model(modelValue(text));
-    // Apalache appends the type to an uninterpreted constant, as in `a1_OF_ACCEPTOR`.
-    const name = /^(\w+)_OF_\w+$/.exec(text)?.[1];
+    const name = apalacheNameIn(text);
     return name !== undefined && this.modelValues.has(name)
       ? this.store.model(modelValue(name))
       : this.store.string(text);
@@ -260,6 +272,8 @@ export class ItfValueReader {
   /** Parses the text of an `#unserializable`, which is a model value or a TLA+ literal. */
   private parseUnserializable(content: Json | undefined): number {
     if (typeof content !== 'string') return this.fail('expected text');
+    if (infiniteSets.includes(content) && !this.modelValues.has(content))
+      return this.fail(`the infinite set ${content} cannot be part of a state`);
     const { stackTop } = this.store;
     try {
       return this.values.parse(content);

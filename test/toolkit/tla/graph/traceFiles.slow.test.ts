@@ -146,6 +146,28 @@ describe('ITF written by Apalache', () => {
     });
   });
 
+  const traceOf = (...states: object[]): string => JSON.stringify({ vars: ['x'], states });
+
+  it('reads the model values of a cfg, which Apalache writes with a prefix', () => {
+    const text = traceOf({ x: ['ModelValue_w1', 'ModelValue_w2'] });
+    const trace = readItf(text, { modelValues: ['w1'] });
+    expect(stateAt(trace, 0)).toEqual({ x: [modelValue('w1'), 'ModelValue_w2'] });
+  });
+
+  it('writes a model value so that a string with its name and a prefix stays a string', () => {
+    const trace = readItf(traceOf({ x: [{ '#unserializable': 'w1' }, 'ModelValue_w1'] }));
+    expect(stateAt(readItf(writeItf(trace)), 0)).toEqual({
+      x: [modelValue('w1'), 'ModelValue_w1'],
+    });
+  });
+
+  it.each([
+    ['the infinite set Nat', [{ x: { '#unserializable': 'Nat' } }]],
+    ['states[1] has y', [{ x: 1 }, { x: 1, y: 2 }]],
+  ])('refuses a trace with "%s"', (message, states) => {
+    expect(() => readItf(traceOf(...states))).toThrow(message);
+  });
+
   it('leaves strings unchanged if no model values are specified', () => {
     const trace = readItf(fixture('apalache.itf.json'));
     expect(Object.keys(stateAt(trace, 0).maxBal as object).sort()).toEqual([
