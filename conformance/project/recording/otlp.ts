@@ -3,6 +3,7 @@
  * log records) within resources and scopes, lists attributes as pairs with tagged values, and may
  * write 64-bit integers as strings.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { cached } from '../../base/collections/cached.ts';
 import { isObject } from '../../base/collections/isObject.ts';
 import { withExactValues } from '../../base/text/exactJson.ts';
@@ -51,8 +52,8 @@ export interface LocatedRecord {
   readonly line: number;
   /** Tells the record from the others on its line. */
   readonly part: string;
-  /** Whether it is a log record without a time of its own, which has the time when it was observed. */
-  readonly hasObservedTime?: boolean;
+  /** Says where `record` is not simply what the file has. */
+  readonly notes: readonly string[];
 }
 
 /** A record that does not have the form that OTLP prescribes. */
@@ -61,7 +62,7 @@ export class BadRecordError extends Error {
 
   constructor(
     message: string,
-    readonly at: Omit<LocatedRecord, 'record'>,
+    readonly at: Pick<LocatedRecord, 'line' | 'part'>,
   ) {
     super(message);
   }
@@ -143,7 +144,12 @@ function integerOf(json: unknown, name: string): bigint | undefined {
 const timeOf = (json: unknown, name: string): bigint | undefined =>
   integerOf(json, name) || undefined;
 
-function valueOf(json: unknown, depth: number): OtlpValue | undefined {
+const observedTimeNote =
+  'a log record without a time has the time when it was observed; a mapping can give `begin` and `end`';
+const repeatedAttributeNote = 'an attribute that was set to different values has the last one';
+const unknownValueNote = 'a value of a type that OTLP does not define for this signal is skipped';
+
+function valueOf(json: unknown, notes: Set<string>, depth: number): OtlpValue | undefined {
   if (depth > depthMax) throw new BadValueError('a value is nested too deeply');
   const integer = integerOf(json, 'intValue');
   if (integer !== undefined)
@@ -152,31 +158,48 @@ function valueOf(json: unknown, depth: number): OtlpValue | undefined {
     fieldOf(json, name),
   );
   if (double !== undefined) return Number(isObject(double) ? Object.values(double)[0] : double);
-  if (list !== undefined) return listOf(list, 'values').map((v) => valueOf(v, depth + 1) ?? '');
-  if (pairs !== undefined) return attributesOf(pairs, 'values', depth + 1);
+  if (list !== undefined)
+    return listOf(list, 'values').map((each) => valueOf(each, notes, depth + 1) ?? '');
+  if (pairs !== undefined) return attributesOf(pairs, notes, 'values', depth + 1);
   const scalar =
     fieldOf(json, 'stringValue') ?? fieldOf(json, 'boolValue') ?? fieldOf(json, 'bytesValue');
+  if (scalar === undefined && Object.values(json ?? {}).some((each) => each !== null))
+    notes.add(unknownValueNote);
   if (scalar === undefined || typeof scalar === 'string' || typeof scalar === 'boolean')
     return scalar;
   throw new BadValueError('a value does not have the type that its key names');
 }
 
-function attributesOf(json: unknown, name = 'attributes', depth = 0): Attributes {
+/** Setting an attribute again replaces its value, but Rust's SDK exports both, in that order. */
+function attributesOf(
+  json: unknown,
+  notes: Set<string>,
+  name = 'attributes',
+  depth = 0,
+): Attributes {
   const entries = new Map<string, OtlpValue>();
   for (const pair of listOf(json, name)) {
-    const [key, value] = [textOf(pair, 'key'), valueOf(pair['value'], depth)];
-    if (entries.has(key))
-      throw new BadValueError(`the attribute ${JSON.stringify(key.slice(0, 80))} occurs twice`);
-    if (value !== undefined) entries.set(key, value);
+    const key = textOf(pair, 'key');
+    const value = valueOf(pair['value'], notes, depth);
+    if (entries.has(key) && !isDeepStrictEqual(entries.get(key), value))
+      notes.add(repeatedAttributeNote);
+    if (value === undefined) entries.delete(key);
+    else entries.set(key, value);
   }
   return Object.fromEntries(entries);
 }
 
-function recordOf(json: Json, kind: OtlpRecord['kind'], resource: Attributes): OtlpRecord {
-  const attributes = attributesOf(json);
-  const body = valueOf(json['body'], 0);
+function recordOf(
+  json: Json,
+  kind: OtlpRecord['kind'],
+  resource: Attributes,
+  notes: Set<string>,
+): OtlpRecord {
+  const attributes = attributesOf(json, notes);
+  const body = valueOf(json['body'], notes, 0);
   const names = [textOf(json, 'name'), textOf(json, 'eventName'), attributes['event.name'], body];
   const logTime = timeOf(json, 'timeUnixNano') ?? timeOf(json, 'observedTimeUnixNano');
+  if (logTime !== timeOf(json, 'timeUnixNano')) notes.add(observedTimeNote);
   const instance = resource['service.instance.id'] ?? resource['host.name'];
   const status = fieldOf(json['status'], 'code');
   return {
@@ -194,13 +217,18 @@ function recordOf(json: Json, kind: OtlpRecord['kind'], resource: Attributes): O
     isError: status === 2 || status === 'STATUS_CODE_ERROR',
     events: listOf(json, 'events').map((each) => ({
       name: textOf(each, 'name'),
-      attributes: attributesOf(each),
+      attributes: attributesOf(each, notes),
       time: timeOf(each, 'timeUnixNano'),
     })),
   };
 }
 
-function locatedRecord(json: Json, kind: OtlpRecord['kind'], resource: Attributes): LocatedRecord {
+function locatedRecord(
+  json: Json,
+  kind: OtlpRecord['kind'],
+  resource: Attributes,
+  resourceNotes: ReadonlySet<string>,
+): LocatedRecord {
   const position = json[positionKey];
   if (!Array.isArray(position) || !position.every(Number.isSafeInteger))
     throw new BadValueError('the name of a field is written in an unusual way');
@@ -209,10 +237,9 @@ function locatedRecord(json: Json, kind: OtlpRecord['kind'], resource: Attribute
   const idText = typeof id === 'string' && /^[\w+/=]{1,32}$/.test(id) ? ` ${id}` : '';
   const part = `${kind === 'span' ? `span${idText}` : 'log record'} at column ${column}`;
   try {
-    const record = recordOf(json, kind, resource);
-    const hasObservedTime =
-      kind === 'log' && record.begin !== undefined && timeOf(json, 'timeUnixNano') === undefined;
-    return { record, line, part, hasObservedTime };
+    const notes = new Set(resourceNotes);
+    const record = recordOf(json, kind, resource, notes);
+    return { record, line, part, notes: [...notes] };
   } catch (error) {
     throw error instanceof BadValueError
       ? new BadRecordError(error.message, { line, part })
@@ -251,10 +278,11 @@ export function recordsOf(text: string, firstLine: number): LocatedRecord[] {
       throw new BadValueError('this is not a batch with resourceSpans or resourceLogs');
     return nesting.flatMap(([kind, resources, scopes, records]) =>
       listOf(batch, resources).flatMap((each) => {
-        const resource = attributesOf(each['resource']);
+        const notes = new Set<string>();
+        const resource = attributesOf(each['resource'], notes);
         return listOf(each, ...scopes)
           .flatMap((scope) => listOf(scope, records))
-          .map((record) => locatedRecord(record, kind, resource));
+          .map((record) => locatedRecord(record, kind, resource, notes));
       }),
     );
   });

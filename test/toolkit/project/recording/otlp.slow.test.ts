@@ -151,6 +151,19 @@ it.each([
   expect(gaps).toMatchObject([{ id: 'repeated-span' }]);
 });
 
+it.each([
+  ['has the last one', { attributes: [...attributes(7), ...attributes(1)] }],
+  [
+    'is skipped',
+    { attributes: [...attributes(1), { key: 'a', value: { stringValueStrindex: 3 } }] },
+  ],
+  ['has dropped attributes', { droppedAttributesCount: 2 }],
+])('reads a span with the note "%s"', async (note, fields) => {
+  const trace = await read(JSON.stringify(batch({ ...span(1), ...fields })));
+  expect(numbers(trace)).toEqual([1]);
+  expect(trace.notes.join()).toContain(note);
+});
+
 it('reports a file that only repeats another', async () => {
   const paths = ['first.json', 'second.json'];
   for (const path of paths) writeFileSync(join(project.root, path), JSON.stringify(logBatch([7])));
