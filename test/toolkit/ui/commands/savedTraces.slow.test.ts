@@ -53,6 +53,27 @@ describe.skipIf(!hasJava)('saved traces', () => {
     ]);
   });
 
+  const writeRecording = (name: string, Step: unknown, x: number): void => {
+    const header = { bisim: 'trace', version: 1, process: 'p', constants: { Step } };
+    write(name, `${JSON.stringify(header)}\n${JSON.stringify({ changed: { x } })}\n`);
+  };
+
+  it('checks each recording with the constants of its header if there is no cfg', () => {
+    writeRecording('right.ndjson', 2, 2);
+    writeRecording('wrong.ndjson', 3, 2);
+    const files = ['right.ndjson', 'wrong.ndjson'];
+    const { stdout } = bisim('validate', 'Steps.tla', ...files, '--separate', '--json');
+    expect(JSON.parse(stdout)).toMatchObject({
+      traces: [{ verdict: 'accepted' }, { verdict: 'rejected' }],
+    });
+  });
+
+  it('does not guess whether an array in a header is a set', () => {
+    writeRecording('array.ndjson', [1], 2);
+    const { stderr } = bisim('validate', 'Steps.tla', 'array.ndjson');
+    expect(stderr).toContain('the header has Step in JSON that allows two readings');
+  });
+
   it('completes a cfg from the traces, which then override nothing', () => {
     const files = ['two.itf.json', 'unlisted.itf.json'];
     const { stdout } = bisim('validate', 'Steps.tla', ...files, '--config', 'Open.cfg', '--json');
