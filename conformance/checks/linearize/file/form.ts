@@ -100,6 +100,8 @@ export interface Revision extends Pick<HistoryForm, 'keys' | 'arguments'> {
   readonly hasResultField?: true;
   /** Set if replies wrap their status and their value in an object. */
   readonly hasEnvelopes?: true;
+  /** Porcupine's writes return a flag that is sometimes true, so that false has a meaning. */
+  readonly hasWriteFlags?: true;
   /** The processes whose events are skipped. */
   readonly nonClients?: ReadonlySet<unknown>;
 }

@@ -7,9 +7,11 @@
  * - get returns value, modRevision and version. A read at an older revision is checked only for
  *   `revision`.
  * - put returns nothing else, and delete returns deleted.
- * - range `{from, to}` or `{prefix}` returns kvs and count.
+ * - range `{from, to}` or `{prefix}` returns kvs and count. It has no end if `to` is "\0".
+ * - With `keysOnly`, both reads return empty values.
  * - commit `{if: [{key, modRevision}], then: [...], else: [...]}` returns failed and results.
  * - grant and revoke take a lease ID.
+ * - compact takes a revision, and returns etcd's error or null. Earlier revisions cannot be read.
  */
 import { isObject } from '../../../base/collections/isObject.ts';
 import { sameValue } from '../interner.ts';
@@ -29,6 +31,8 @@ interface Entry {
 
 interface Store {
   readonly revision: number;
+  /** The revision of the last compaction. It starts at -1, because etcd lets a client compact 0. */
+  readonly compacted: number;
   readonly keys: ReadonlyMap<string, Entry>;
   readonly leases: ReadonlySet<unknown>;
 }
@@ -45,19 +49,27 @@ interface StepResult {
   readonly response: Fields;
 }
 
-const emptyStore: Store = { revision: 1, keys: new Map(), leases: new Set() };
+const emptyStore: Store = { revision: 1, compacted: -1, keys: new Map(), leases: new Set() };
 
-const writeOperations = ['put', 'delete', 'commit', 'grant', 'revoke'];
-const readOnlyOperations = ['get', 'range', 'compact', 'defragment'];
+const writeOperations = ['put', 'delete', 'commit', 'grant', 'revoke', 'compact'];
+const readOnlyOperations = ['get', 'range', 'defragment'];
 
 function step(store: Store, operation: Operation): Store | undefined {
   const { result, status } = operation;
   const [nextStore, response] = applyOperation(store, operation);
   // The status `info` means that the outcome is unknown, so there is no result to check.
   if (status === 'info') return nextStore;
+  const revision = readRevisionOf(operation);
+  if (revision !== undefined && (revision < store.compacted || revision > store.revision))
+    return undefined;
   return matchesResponse({ ...response, revision: nextStore.revision }, result)
     ? nextStore
     : undefined;
+}
+
+function readRevisionOf({ op, value }: Step): number | undefined {
+  const isRead = op === 'get' || op === 'range';
+  return isRead && isObject(value) ? (value['revision'] as number | undefined) : undefined;
 }
 
 /** Returns true if every field of the recorded result matches the model's response. */
@@ -78,10 +90,19 @@ function applyOperation(store: Store, operation: Step): readonly [Store, Fields]
   const { op, value } = operation;
   if (op === 'grant') return [{ ...store, leases: new Set([...store.leases, value]) }, {}];
   if (op === 'revoke') return [revokeLease(store, value), {}];
-  if (op === 'compact' || op === 'defragment') return [store, {}];
+  if (op === 'compact') return compact(store, Number(value));
+  if (op === 'defragment') return [store, {}];
   if (op === 'commit') return applyCommit(store, value as Commit);
   const { keys, response } = applyStep(store, store.keys, operation);
   return [withKeys(store, keys), response];
+}
+
+function compact(store: Store, revision: number): readonly [Store, Fields] {
+  if (revision <= store.compacted)
+    return [store, { error: 'mvcc: required revision has been compacted' }];
+  if (revision > store.revision)
+    return [store, { error: 'mvcc: required revision is a future revision' }];
+  return [{ ...store, compacted: revision }, { error: null }];
 }
 
 const withKeys = (store: Store, keys: Store['keys']): Store =>
@@ -127,34 +148,30 @@ function applyStep(store: Store, keys: Store['keys'], { op, key, value, lease }:
     remainingKeys.delete(name);
     return { keys: remainingKeys, response: { deleted: 1 } };
   }
-  const readRevision = (value as Fields | null)?.['revision'];
+  const readRevision = readRevisionOf({ op, value });
   if (readRevision !== undefined && readRevision !== store.revision) return { keys, response: {} };
-  return {
-    keys,
-    response:
-      op === 'get'
-        ? visibleFields(existing ?? missingEntry)
-        : readRange(keys, (value ?? {}) as Fields),
-  };
+  const options = (value ?? {}) as Fields;
+  const response = op === 'get' ? visibleFields(existing, options) : readRange(keys, options);
+  return { keys, response };
 }
 
-const visibleFields = ({ value, modRevision, version }: Entry): Fields => ({
-  value,
-  modRevision,
-  version,
-});
+function visibleFields(entry: Entry | undefined, { keysOnly }: Fields): Fields {
+  const { value, modRevision, version } = entry ?? missingEntry;
+  return { value: keysOnly === true && entry !== undefined ? '' : value, modRevision, version };
+}
 
-function readRange(keys: Store['keys'], { from, to, prefix, limit }: Fields): Fields {
+function readRange(keys: Store['keys'], options: Fields): Fields {
+  const { from = '', to = '\0', prefix, limit } = options;
   const isInRange = (name: string): boolean =>
     prefix === undefined
-      ? name >= String(from) && name < String(to)
+      ? name >= String(from) && (to === '\0' || name < String(to))
       : name.startsWith(String(prefix));
   const names = [...keys.keys()].filter(isInRange).sort();
   const namesWithinLimit = names.slice(
     0,
     typeof limit === 'number' && limit > 0 ? limit : undefined,
   );
-  const kvs = namesWithinLimit.map((key) => ({ key, ...visibleFields(keys.get(key) as Entry) }));
+  const kvs = namesWithinLimit.map((key) => ({ key, ...visibleFields(keys.get(key), options) }));
   return { kvs, count: names.length };
 }
 
@@ -167,7 +184,34 @@ function revokeLease(store: Store, revokedLease: unknown): Store {
   return { ...withKeys(store, keys), leases };
 }
 
-function validate({ op, result, status }: Shape): string | undefined {
+const optionNames: Readonly<Record<string, readonly string[]>> = {
+  get: ['revision', 'keysOnly'],
+  range: ['revision', 'keysOnly', 'from', 'to', 'prefix', 'limit'],
+  commit: ['if', 'then', 'else'],
+};
+const conditionNames = ['key', 'value', 'modRevision', 'version', 'lease'];
+const stepNames = ['op', 'key', 'value', 'lease'];
+
+const namesBeyond = (fields: unknown, known: readonly string[]): string[] =>
+  isObject(fields) ? Object.keys(fields).filter((name) => !known.includes(name)) : [];
+
+/** The model would treat a call with one of these as if it were not there. */
+function unknownOptions({ op, value }: Step): string[] {
+  const known = optionNames[op];
+  if (known === undefined || !isObject(value)) return [];
+  if (op !== 'commit') return namesBeyond(value, known);
+  const { if: conditions, then, else: otherwise } = value as Commit;
+  const steps = [then ?? [], otherwise ?? []].flat();
+  return [
+    ...namesBeyond(value, known),
+    ...[conditions ?? []].flat().flatMap((each) => namesBeyond(each, conditionNames)),
+    ...steps.flatMap((each) => [...namesBeyond(each, stepNames), ...unknownOptions(each)]),
+  ];
+}
+
+function validate({ op, value, result, status }: Shape): string | undefined {
+  const [option] = unknownOptions({ op, value });
+  if (option !== undefined) return `field "value": the model etcd has no "${option}" in a ${op}`;
   if (status !== 'ok' || result === null || result === undefined) return undefined;
   if (typeof result === 'object' && !Array.isArray(result)) return undefined;
   return `field "result": expected the response to ${op}, such as {revision: 7}`;
@@ -179,13 +223,14 @@ const responseFields: Readonly<Record<string, readonly string[]>> = {
   get: entryFields,
   range: ['kvs', 'count'],
   delete: ['deleted'],
+  compact: ['error'],
   commit: ['failed', 'results'],
 };
 
 /** The recorded fields that `matchesResponse` skips, or skips unless the revision read is current. */
 function ignoredFields({ op, value }: Step, result: unknown): string[] {
   if (!isObject(result)) return [];
-  const isAtRevision = (op === 'get' || op === 'range') && isObject(value) && 'revision' in value;
+  const isAtRevision = readRevisionOf({ op, value }) !== undefined;
   return Object.entries(result).flatMap(([name, part]) => {
     if (responseFields[op]?.includes(name) !== true) return name;
     if (isAtRevision) return `${name} at an earlier revision`;
@@ -208,7 +253,7 @@ function resultUse(operation: Shape): ResultUse {
     ? ignoredFields(operation, result).filter((name) => name !== 'revision')
     : (writeUse(operation).ignored ?? []);
   if (names.some((name) => !ignored.includes(name))) return { role: 'observation', ignored };
-  // Compaction changes nothing in this model, so later reads check it as they do a write.
+  // Defragmentation changes nothing in this model, so later reads check it as they do a write.
   return { role: op === 'get' || op === 'range' ? 'none' : 'write', ignored };
 }
 

@@ -5,16 +5,23 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { FileResult, LinearizeOptions } from '../../../../conformance/history.ts';
 import { linearizeFiles } from '../../withoutConfig.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-go-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-async function verdictOf(operations: readonly string[]): Promise<string> {
+async function check(
+  operations: readonly string[],
+  options: LinearizeOptions = {},
+): Promise<FileResult> {
   writeFileSync(join(folder, 'h.json'), `[${operations.join(',')}]`);
-  const { files } = await linearizeFiles([join(folder, 'h.json')], {});
-  return files[0]?.verdict as string;
+  const { files } = await linearizeFiles([join(folder, 'h.json')], options);
+  return files[0]!;
 }
+
+const verdictOf = async (operations: readonly string[]): Promise<string> =>
+  (await check(operations)).verdict;
 
 /** Non-overlapping Porcupine operations, as Go's json.Marshal writes them. */
 function marshal(calls: readonly (readonly [input: object, output: unknown])[]): string[] {
@@ -91,5 +98,188 @@ describe('Porcupine operations whose unused fields hold zero values', () => {
     expect(await verdictOf([put, get])).toBe('violation');
     const pending = put.replace('"Return":5', '"Return":9223372036854775807');
     expect(await verdictOf([pending, get])).toBe('ok');
+  });
+});
+
+const put = { Op: 'put', Key: 'a', Value: 'x' };
+const get = { Op: 'get', Key: 'a', Value: '' };
+const unreadIn = ({ gaps }: FileResult): unknown[] =>
+  gaps.filter(({ text }) => text.endsWith('is not read')).map(({ name }) => name);
+
+describe("Porcupine's own fields", () => {
+  const overlapping = (Value: string): string[] =>
+    [
+      { Input: put, Call: 0, Output: {}, Return: 50 },
+      { Input: get, Call: 10, Output: { Value: 'x' }, Return: 20 },
+      { Input: get, Call: 30, Output: { Value }, Return: 40 },
+      { Input: get, Call: 30, Output: { Value }, Return: 40 },
+    ].map((each) => JSON.stringify({ ClientId: 0, ...each }));
+
+  it('need no clients, unless the level orders their calls', async () => {
+    expect(await verdictOf(overlapping('x'))).toBe('ok');
+    expect(await verdictOf(overlapping(''))).toBe('violation');
+    const sequential = check(overlapping('x'), { consistency: 'sequential' });
+    await expect(sequential).rejects.toThrow('the level needs their order');
+  });
+
+  it.each([{ Node: 'n1' }, [{ Node: 'n1' }], 7])('may have the metadata %j', async (Metadata) => {
+    const events = [put, {}, get, { Value: 'x' }].map((Value, at) =>
+      JSON.stringify({ ClientId: 0, Kind: at % 2 === 1, Value, Id: at >> 1, Metadata }),
+    );
+    const result = await check(events);
+    expect(result.verdict).toBe('ok');
+    expect(unreadIn(result)).toEqual([]);
+  });
+
+  it('are reported if they are unknown', async () => {
+    const [line = ''] = marshal([[get, 'x']]);
+    expect(unreadIn(await check([line.replace('{', '{"Retried":true,')]))).toEqual(['Retried']);
+  });
+});
+
+describe('the inputs and outputs of Porcupine', () => {
+  it('are reported for each unknown field that is set, even if an event has its name', async () => {
+    const events = [{ ...get, Id: 9, Seq: 3, Expected: '' }, { Value: '' }].map((Value, at) =>
+      JSON.stringify({ ClientId: 0, Kind: at === 1, Value, Id: 0 }),
+    );
+    expect(unreadIn(await check(events))).toEqual(['Id', 'Seq']);
+  });
+
+  it.each([
+    ['ok', { Ok: false, Exists: true, Value: 'x' }],
+    ['ok', { Err: '', Text: 'x' }],
+    ['violation', { Err: 'ErrNoKey', Value: '' }],
+    ['violation', {}],
+    ['unknown', { Err: 'timeout', Value: '' }],
+    ['unknown', { Err: {}, Value: '' }],
+  ])('give %s if a read after a write returns %j', async (verdict, output) => {
+    expect(
+      await verdictOf(
+        marshal([
+          [put, {}],
+          [get, output],
+        ]),
+      ),
+    ).toBe(verdict);
+  });
+
+  it('may say that a write was refused, unless the flag is never set', async () => {
+    const writes = (Ok: boolean): string[] =>
+      marshal([
+        [put, { Ok }],
+        [{ ...put, Value: 'y' }, { Ok: false }],
+        [get, { Value: 'x' }],
+      ]);
+    expect(await verdictOf(writes(false))).toBe('violation');
+    expect((await check(writes(true), { form: { replies: 'refusals' } })).verdict).toBe('ok');
+  });
+
+  it.each([
+    ['result=NAME', { result: 'Text' }, put, { Term: 1, Text: 'x' }],
+    ['value=Payload', { value: 'Payload' }, { Op: 'put', Key: 'a', Payload: 'x' }, { Value: 'x' }],
+  ])('may need --field %s', async (flag, fields, input, output) => {
+    const history = marshal([
+      [input, null],
+      [{ Op: 'get', Key: 'a' }, output],
+    ]);
+    await expect(check(history)).rejects.toThrow(`--field ${flag}`);
+    expect((await check(history, { form: { fields } })).verdict).toBe('ok');
+  });
+
+  it('keep an integer beyond 2^53', async () => {
+    const history = marshal([
+      [put, null],
+      [get, 'x'],
+    ]).map((line) => line.replace('"x"', '9007199254740993'));
+    expect(await verdictOf(history)).toBe('ok');
+  });
+});
+
+describe("the reports of etcd's robustness tests", () => {
+  type Exchange = readonly [input: object, output: object];
+  const transaction = (Txn: object, Revision: number, Failure = false): Exchange => [
+    { Type: 'txn', Range: null, Txn },
+    {
+      Txn: { Failure, Results: Failure ? [] : [{ KVs: null, Count: 0, Deleted: 0 }] },
+      Revision,
+      'member-id': 'ab',
+    },
+  ];
+  const putStep = {
+    Type: 'put-operation',
+    Range: { Start: '', Limit: 0 },
+    Put: { Key: 'a', Value: { Value: '1' }, LeaseID: 0 },
+  };
+  const write = transaction({ OperationsOnSuccess: [putStep] }, 2);
+  const range = (options: object, Value: object = { Value: '1' }): Exchange => [
+    { Type: 'range', Range: { Start: 'a', End: 'b', Limit: 0, Revision: 0, ...options } },
+    { Range: { KVs: [{ Key: 'a', Value, ModRevision: 2, Version: 1 }], Count: 1 }, Revision: 2 },
+  ];
+  const compact = (Revision: number, ClientError = ''): Exchange => [
+    { Type: 'compact', Compact: { Revision } },
+    { ClientError, Revision: -1 },
+  ];
+  const LeaseID = { '#bigint': '7587892135813287938' };
+  const leased: Exchange[] = [
+    [
+      { Type: 'leaseGrant', LeaseGrant: { LeaseID } },
+      { LeaseGrant: { LeaseID: 0 }, Revision: 2 },
+    ],
+    transaction({ OperationsOnSuccess: [{ ...putStep, Put: { ...putStep.Put, LeaseID } }] }, 3),
+    [
+      { Type: 'leaseRevoke', LeaseRevoke: { LeaseID } },
+      { LeaseRevoke: {}, Revision: 4 },
+    ],
+  ];
+  const versionCondition = { Key: 'a', ExpectedRevision: 2, ExpectedVersion: 5 };
+
+  it.each<[string, string, Exchange[]]>([
+    ['ok', 'lists only keys', [range({ KeysOnly: true }, {})]],
+    ['ok', 'gets only a key', [range({ KeysOnly: true, End: '' }, {})]],
+    ['violation', 'lists values in place of keys', [range({ KeysOnly: true })]],
+    ['ok', 'lists without an end', [range({ End: '\0' })]],
+    ['ok', 'reads at a negative revision', [range({ Revision: -1 })]],
+    ['violation', 'reads at a future revision', [range({ Revision: 3 })]],
+    ['violation', 'reads at a compacted revision', [compact(2), range({ Revision: 1 })]],
+    ['ok', 'has a new option that is unset', [range({ CountOnly: false })]],
+    [
+      'ok',
+      'compacts once',
+      [compact(2), compact(2, 'mvcc: required revision has been compacted'), range({})],
+    ],
+    ['ok', 'revokes a lease of 64 bits', leased],
+    ['violation', 'compacts twice', [compact(2), compact(2)]],
+    [
+      'ok',
+      'compares a version first',
+      [transaction({ Conditions: [versionCondition] }, 2, true), range({})],
+    ],
+    [
+      'violation',
+      'fails a put without a condition',
+      [transaction({ OperationsOnSuccess: [putStep] }, 3, true)],
+    ],
+  ])('give %s if a client %s', async (verdict, _, exchanges) => {
+    expect(await verdictOf(marshal([write, ...exchanges]))).toBe(verdict);
+  });
+
+  it.each<[string, Exchange]>([
+    ['"CountOnly" of a range', range({ CountOnly: true })],
+    ['"Lease" of a value', range({}, { Lease: 7 })],
+    ['"PrevKV" of a step', transaction({ OperationsOnSuccess: [{ ...putStep, PrevKV: true }] }, 2)],
+    ['neither an "Error" nor a "Range"', [range({})[0], { Range: null }]],
+  ])('are refused with %s', async (message, exchange) => {
+    await expect(check(marshal([exchange]))).rejects.toThrow(message);
+  });
+
+  it("have a model that refuses an unknown option in Bisim's format too", async () => {
+    const call = {
+      process: 1,
+      op: 'range',
+      value: { prefix: 'a', reverse: true },
+      result: { count: 0 },
+    };
+    const line = JSON.stringify({ ...call, invoke: 1, return: 2, status: 'ok' });
+    await expect(check([line])).rejects.toThrow('has no "reverse" in a range');
   });
 });

@@ -62,7 +62,7 @@ const cells = [
   ['a', '" a"'],
 ];
 
-/** The name, the values, the lines of the two calls, and a history that writes $W and reads $R. */
+/** The name, the values, the lines of the operations, and a history that writes $W and reads $R. */
 const formats: [string, string[][], number[], string][] = [
   [
     'operations',
@@ -74,7 +74,7 @@ const formats: [string, string[][], number[], string][] = [
   [
     'events',
     json,
-    [1, 2],
+    [1, 3],
     `{"type":"invoke","process":1,"op":"put","key":"k","value":$W}
     {"type":"invoke","process":2,"op":"get","key":"k"}
     {"type":"return","process":2,"key":"k","status":"ok","result":$R}`,
@@ -133,14 +133,14 @@ const formats: [string, string[][], number[], string][] = [
   [
     'Elle',
     edn,
-    [1],
+    [2],
     `{:type :invoke :f :txn :process 1 :value [[:w $W $W] [:r $W nil]]}
     {:type :ok :f :txn :process 1 :value [[:w $R $R] [:r $R $R]]}`,
   ],
   [
     'a Jepsen log',
     edn,
-    [1, 2],
+    [1, 3],
     '0 :invoke :write [1 $W]\n1 :invoke :read [$W nil]\n1 :ok :read [$R $R]',
   ],
   [
@@ -156,7 +156,7 @@ const formats: [string, string[][], number[], string][] = [
     'client,type,op,key,value,time\n1,call,put,$W,$W,1\n1,ok,put,$R,$R,2',
   ],
   ['Plume', integers, [1, 2], 'w(1,$W,1,1)\nr($R,$R,2,2)'],
-  ['dbcop', json, [1, 2], '[[{"events":[["w",1,$W]]}],\n[{"events":[["r",$R,$R]]}]]'],
+  ['dbcop', numbers, [1, 2], '[[{"events":[["w",1,$W]]}],\n[{"events":[["r",$R,$R]]}]]'],
 ];
 
 describe.each(formats)('%s', (_name, groups, lines, template) => {
@@ -181,7 +181,7 @@ describe.each(formats)('%s', (_name, groups, lines, template) => {
     }
   });
 
-  it('keeps the line of each call, however the text is chunked', async () => {
+  it('keeps the line of each operation, however the text is chunked', async () => {
     const text = same(groups === json || groups === edn ? String.raw`"\\\"{\\"` : '7');
     const { operations } = await read(...text.split(''));
 

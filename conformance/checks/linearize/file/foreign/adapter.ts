@@ -40,6 +40,12 @@ export interface Adapter {
 /** What Go and C++ write for a field that is unused, and return for a key that is missing. */
 export const isZero = (value: unknown): boolean => value === '' || value === 0;
 
+/** Whether a field of a Go struct has its zero value, at any depth. */
+export function isUnset(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return !value;
+  return Array.isArray(value) ? value.length === 0 : Object.values(value).every(isUnset);
+}
+
 export const resultlessOperations: readonly string[] = [
   'put',
   'write',

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { Columns } from '../../columns.ts';
 import { readInto, readWhole } from '../historyFile.ts';
 import type { ReadOptions } from '../lineReader.ts';
+import { gap } from '../../../../base/verdict/findings.ts';
 import { HistoryError } from '../../../../base/errors/historyError.ts';
 
 export async function readFolder(
@@ -20,8 +21,9 @@ export async function readFolder(
   if (historyFile !== undefined) {
     return readFile(join(path, historyFile), { ...options, name: `${name}/${historyFile}` });
   }
-  const clients = readdirSync(path)
-    .filter((each) => /^client-\d+$/.test(each))
+  const clientFolders = readdirSync(path).filter((each) => /^client-\d+$/.test(each));
+  const hasWatches = clientFolders.some((each) => existsSync(join(path, each, 'watch.json')));
+  const clients = clientFolders
     .map((each) => `${each}/operations.json`)
     .filter((each) => existsSync(join(path, each)));
   if (clients.length === 0) {
@@ -30,6 +32,10 @@ export async function readFolder(
     );
   }
   return readWhole(options, async (reader) => {
+    if (hasWatches) {
+      const details = { name: 'watches', next: "Check them with etcd's own validation." };
+      reader.log.gaps.push(gap('suspect-input', 'the watches in watch.json are not read', details));
+    }
     for (const client of clients) {
       const bytes = createReadStream(join(path, client));
       const revision = await readInto(reader, bytes, { ...options, name: `${name}/${client}` });

@@ -163,7 +163,12 @@ function withDefaults(record: Fields, { log }: LineReader): Fields {
 
 function recordKindOf(first: Fields, { format, fields }: HistoryForm): RecordKind {
   if (format === 'bisim' || format === 'jepsen' || format === 'porcupine') return format;
-  if (format === 'records' || fields !== undefined) return 'records';
+  if (format === 'records') return format;
+  if (fields !== undefined) {
+    // Porcupine nests the fields of a call, so a name at the top level means other records.
+    const isNested = Object.values(fields).every((name) => !(name in first));
+    return isPorcupine(first) && isNested ? 'porcupine' : 'records';
+  }
   // Without a status, a record may have its outcome in a field of another name.
   if (isNativeRecord(first)) return 'type' in first || 'status' in first ? 'bisim' : 'records';
   if (isJepsen(first)) return 'jepsen';

@@ -118,7 +118,9 @@ function findWrappedList(record: object): readonly unknown[] | undefined {
     objectLists.length > 1
       ? objectLists.filter(([first]) => looksLikeOperation(first!))
       : objectLists;
-  const isOperation = ['process', 'op', 'f', 'type', 'Input'].some((field) => field in record);
+  const isOperation =
+    ['process', 'op', 'f', 'type', 'Input'].some((field) => field in record) ||
+    ['Kind', 'Value', 'Id'].every((field) => field in record);
   return lists.length === 1 && !isOperation ? lists[0] : undefined;
 }
 
