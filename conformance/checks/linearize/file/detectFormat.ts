@@ -22,9 +22,12 @@ export type Format =
 
 const ednStart = /^(?:[\s([,]|;[^\n]*\n)*(?:#[\w./-]+\s*)?\{\s*:/;
 
-/** A line of a Jepsen log or history.txt: process, type, function and value. */
+/**
+ * A line of a Jepsen log or history.txt: process, type, function and value. Jepsen separates them by
+ * tabs, which tells a process with a name from a key in a printed map.
+ */
 export const jepsenLogLine =
-  /(?:^|\s)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+:?(\S+)(?:\s+(.*))?$/;
+  /(?:^|\s)(-?\d+|:nemesis|[:"]\S+(?= *\t))\s+:(invoke|ok|fail|info)\s+:?(\S+)(?:\s+(.*))?$/;
 
 /**
  * A read or write with its key, value, session and transaction. Some tools append an operation

@@ -265,6 +265,27 @@ describe('histories from other programs, detected by content', () => {
     expect((await check('x', transactionWithResults([{ Deleted: 0 }]))).verdict).toBe('violation');
   });
 
+  it('cites the completion of a read, which has its value, and the call of a write', async () => {
+    const text = registerEdn.replace('SEEN', 'nil');
+    const { operationsInvolved } = await check('x', text);
+    expect(operationsInvolved?.map(({ sourceLocation }) => sourceLocation?.line)).toEqual([1, 5]);
+  });
+
+  it('reads the lines of a process with a name in history.txt', async () => {
+    const text = jepsenLog('5').replaceAll('- 1\t', '- :reader\t');
+    expect((await check('x', text)).verdict).toBe('violation');
+  });
+
+  it('refuses a step of a transaction that has a further element', async () => {
+    const text = '{:process 0 :type :invoke :f :txn :value [[:w 1 2 {:if 1}]]}';
+    await expect(check('x', text)).rejects.toThrow('expected a step [kind key value]');
+  });
+
+  it("reads dbcop's version 0 as the initial value", async () => {
+    const text = '[[{"events":[["r",1,0],["w",1,1]],"committed":true}]]';
+    expect((await check('x', text, { consistency: 'serializable' })).verdict).toBe('ok');
+  });
+
   it('needs no key for a single register, but requires one on every line if any line has one', async () => {
     const write = { process: 1, op: 'write', value: 1, invoke: 1, return: 2, status: 'ok' };
     const read = { process: 1, op: 'read', result: 2, invoke: 3, return: 4, status: 'ok' };

@@ -84,6 +84,8 @@ export function isTransaction(value: unknown): value is unknown[][] {
 
 function toInvokedMicroOperation(microOperation: unknown): unknown {
   if (!Array.isArray(microOperation)) return microOperation;
+  if (microOperation.length > 3)
+    throw new HistoryError(`expected a step [kind key value], found ${showValue(microOperation)}`);
   const [kind, key, value = null] = microOperation as unknown[];
   const name = microOperationKind(kind);
   return [name, key, name === 'r' ? null : value];

@@ -23,8 +23,8 @@ export async function* readJepsenLog(
     const hasNoPrefix = text.slice(0, match.index).trim() === '';
     hasBareLines ??= hasNoPrefix;
     if (hasBareLines !== hasNoPrefix) continue;
-    const [, client, type, f, rest = ''] = match;
-    const process = client === ':nemesis' ? 'nemesis' : Number(client);
+    const [, client = '', type, f, rest = ''] = match;
+    const process = /^[:"]/.test(client) ? client.replaceAll(/^:|"/g, '') : Number(client);
     // Any text after the value is the reason for a failure, and is ignored.
     const value = process === 'nemesis' ? null : (edn.parse(rest, name, line, { type, f }) ?? null);
     yield { record: { type, process, f, value }, line };

@@ -46,7 +46,7 @@ export async function* readSessionLines(
     transaction.microOperations.push([kind as 'r' | 'w', key, value]);
     transactions.set(id, transaction);
   }
-  yield* toSourceRecords(normalizeInitialValues([...transactions.values()]));
+  yield* toSourceRecords(withNullAsInitialValue(withoutInitializer([...transactions.values()])));
 }
 
 function failInvalidLine(name: string, line: number): never {
@@ -54,15 +54,16 @@ function failInvalidLine(name: string, line: number): never {
   throw new HistoryFileError(name, line, problem);
 }
 
-/**
- * Replaces 0 with null, the initial value, for every key to which no transaction writes 0. If the
- * first transaction writes only zeros, it merely initializes the store and is dropped.
- */
-function normalizeInitialValues(allTransactions: readonly Transaction[]): readonly Transaction[] {
-  const [first, ...others] = allTransactions;
+/** If the first transaction writes only zeros, it merely initializes the store. */
+function withoutInitializer(transactions: readonly Transaction[]): readonly Transaction[] {
+  const [first, ...others] = transactions;
   const isInitializer =
     first?.microOperations.every(([kind, , value]) => kind === 'w' && value === 0) === true;
-  const transactions = isInitializer && others.length > 0 ? others : allTransactions;
+  return isInitializer && others.length > 0 ? others : transactions;
+}
+
+/** Replaces 0 with null, the initial value, for every key to which no transaction writes 0. */
+function withNullAsInitialValue(transactions: readonly Transaction[]): readonly Transaction[] {
   const keysWrittenWithZero = new Set<unknown>();
   for (const { microOperations } of transactions) {
     for (const [kind, key, value] of microOperations)
@@ -87,16 +88,16 @@ export async function* readSessionJson(
   const sessions = (
     Array.isArray(parsed) ? parsed : (parsed as { data: unknown }).data
   ) as DbcopTransaction[][];
-  yield* toSourceRecords(
-    sessions.flatMap((session, at) => {
-      return session.map((transaction) => {
-        const { events, committed = true } = transaction;
-        const line = lines.get(transaction) ?? 1;
-        const microOperations = events.map((event) => parseMicroOperation(event, name, line));
-        return { session: at + 1, microOperations, isCommitted: committed, line };
-      });
-    }),
-  );
+  const transactions = sessions.flatMap((session, at) => {
+    return session.map((transaction) => {
+      const { events, committed = true, ...others } = transaction;
+      const line = lines.get(transaction) ?? 1;
+      for (const field of Object.keys(others)) reader.log.ignoreField(field);
+      const microOperations = events.map((event) => parseMicroOperation(event, name, line));
+      return { session: at + 1, microOperations, isCommitted: committed, line };
+    });
+  });
+  yield* toSourceRecords(withNullAsInitialValue(transactions));
 }
 
 interface DbcopTransaction {
@@ -109,16 +110,14 @@ interface DbcopAccess {
   readonly version: unknown;
 }
 
-/**
- * Parses an event, which is `["r", 0, 1]`, or `{"Read": {"variable": 0, "version": 1}}` in older
- * files.
- */
+/** Parses an event, which is `["r", 0, 1]` or `{"Read": {"variable": 0, "version": 1}}`. */
 function parseMicroOperation(event: unknown, name: string, line: number): MicroOperation {
-  if (Array.isArray(event) && (event[0] === 'r' || event[0] === 'w'))
+  if (Array.isArray(event) && event.length === 3 && (event[0] === 'r' || event[0] === 'w'))
     return event as unknown as MicroOperation;
   const { Read, Write } = event as { readonly Read?: DbcopAccess; readonly Write?: DbcopAccess };
-  if (Read !== undefined) return ['r', Read.variable, Read.version];
-  if (Write !== undefined) return ['w', Write.variable, Write.version];
+  const { variable, version = null, ...others } = Read ?? Write ?? {};
+  if (variable !== undefined && Object.keys(others).length === 0)
+    return [Read === undefined ? 'w' : 'r', variable, version];
   const found = JSON.stringify(event);
   throw new HistoryFileError(name, line, `expected a read or a write, found ${found}`);
 }
