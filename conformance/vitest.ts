@@ -2,6 +2,7 @@
  * The package entry `bisim/vitest`: a test suite generated from a binding, matchers for single
  * expectations, and the plugin for watch mode. Importing it registers the matchers.
  */
+import { acceptMainContextInstances } from './base/userCode/sandbox.ts';
 import type { AnyBinding, AnyRunningBinding } from './project/binding/loadBinding.ts';
 import type { HistoryForm } from './checks/linearize/file/form.ts';
 import type { Model as HistoryModel } from './checks/linearize/model.ts';
@@ -49,6 +50,7 @@ declare module 'vitest' {
   }
 }
 
+acceptMainContextInstances();
 registerMatchers();
 // The parser ends with Vitest's worker.
 keepParser();

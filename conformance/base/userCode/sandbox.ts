@@ -1,8 +1,9 @@
 /**
- * Jest runs each test file, and the toolkit with it, in a `vm` context that has classes of its own.
- * Objects from Node's modules, from workers and from `structuredClone` still belong to the main
+ * Jest and Vitest's `vm` pools run each test file, and the toolkit with it, in a `vm` context that
+ * has classes of its own. Objects from Node's modules, from workers and from `structuredClone` still belong to the main
  * context. `instanceof Set` is false for such a set, which would then be read as an empty record.
  */
+import { Module } from 'node:module';
 import { runInThisContext } from 'node:vm';
 
 const classNames = [
@@ -24,6 +25,22 @@ interface Class {
 
 /** Jest gives each test file a copy of `process`, which Node itself does not use. */
 export const realProcess = (): NodeJS.Process => runInThisContext('process') as NodeJS.Process;
+
+/** Vitest's pools have their own class `Module`, which lacks two things that jiti needs of Node's. */
+export function completeModuleClass(): void {
+  const descriptor = Object.getOwnPropertyDescriptor(Module.prototype, 'require');
+  if (descriptor?.get === undefined) return;
+  const nodeModule = realProcess().getBuiltinModule('node:module');
+  Object.assign(Module, {
+    _nodeModulePaths: Reflect.get(nodeModule, '_nodeModulePaths') as unknown,
+  });
+  Object.defineProperty(Module.prototype, 'require', {
+    ...descriptor,
+    set(this: Module, value: unknown): void {
+      Object.defineProperty(this, 'require', { value, configurable: true, writable: true });
+    },
+  });
+}
 
 /**
  * Makes `instanceof` in a test runner's context accept the main context's instances too, as it

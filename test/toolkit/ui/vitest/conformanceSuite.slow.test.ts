@@ -254,6 +254,16 @@ conformanceSuite({ ...lock, name: 'more' }, { ...options, histories: 'kv', trace
   }, 180_000);
 });
 
+it.skipIf(!hasJava)(
+  'passes in a pool that runs tests in a vm context',
+  { tags: 'full', timeout: 180_000 },
+  async () => {
+    const { exitCode, stdout } = await waitForExit(startVitest(['run', '--pool=vmThreads']));
+    expect(stdout).toMatch(/Tests +\d+ passed/);
+    expect(exitCode).toBe(0);
+  },
+);
+
 describe('without Java', () => {
   const noJava = { PATH: '/nowhere', JAVA_HOME: '', CI: '1' };
 
