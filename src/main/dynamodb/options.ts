@@ -38,7 +38,7 @@ export interface ScratchTablesOptions {
 
 /** The options of `DynamoDBClient` that do not concern the connection. */
 export interface ClientOptions {
-  /** How often the SDK sends a request. Default: 3. */
+  /** How often the SDK sends a request. Default: 4. */
   readonly maxAttempts?: number;
 }
 

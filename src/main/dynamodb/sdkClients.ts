@@ -19,7 +19,8 @@ interface HttpRequest {
   readonly body: string | Uint8Array;
 }
 
-const defaultAttempts = 3;
+/** The SDK's default for DynamoDB, which is one more than for other services. */
+const defaultAttempts = 4;
 const decoder = new TextDecoder();
 
 let sdk: typeof Sdk | undefined;
