@@ -46,7 +46,7 @@ export async function communityModules(options: ModulesOptions = {}): Promise<st
   const { release, sha256 } = options.pin ?? pin;
   const modulesFolder = communityFolder(options);
   if (await isFolder(modulesFolder)) return modulesFolder;
-  const base = environment['BISIM_COMMUNITY_RELEASES'] ?? releaseBaseUrl;
+  const base = environment['BISIM_COMMUNITY_RELEASES'] || releaseBaseUrl;
   const url = `${base}/${release}/CommunityModules-deps.jar`;
   if (/^(off|no|false|0)$/i.test(environment['BISIM_COMMUNITY'] ?? ''))
     throw downloadError(url, reason, new Error('BISIM_COMMUNITY is off'));

@@ -44,6 +44,8 @@ function requestFor(text: string): { url: URL; headers: Record<string, string> }
   const login = unescape(`${url.username}:${url.password}`);
   url.username = '';
   url.password = '';
+  // A mirror's URL may end with a slash, and undici would take the path `//file` for a host.
+  url.pathname = url.pathname.replaceAll(/\/{2,}/g, '/');
   if (login === ':') return { url, headers: {} };
   return { url, headers: { authorization: `Basic ${Buffer.from(login).toString('base64')}` } };
 }

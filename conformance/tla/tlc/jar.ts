@@ -174,7 +174,7 @@ async function findCachedJar(folder: string, notes: string[]): Promise<Jar | und
 
 async function downloadFromRelease(folder: string, options: JarOptions): Promise<Jar> {
   const environment = options.environment ?? process.env;
-  const base = options.releaseBase ?? environment['BISIM_TLC_RELEASES'] ?? releaseBaseUrl;
+  const base = options.releaseBase ?? (environment['BISIM_TLC_RELEASES'] || releaseBaseUrl);
   const path = cachedJarPath(folder, releasePin);
   const { sha256 } = releasePin;
   const bytes = await download({ url: `${base}${releasePath}`, sha256, signal: options.signal });

@@ -31,6 +31,15 @@ it.each([1, 2, 3, 5, 16, 67])(
   },
 );
 
+it('downloads from a mirror whose URL ends with a slash', async () => {
+  const mirror = await serve(({ url }, response) => {
+    if (url === '/v1/a.jar') response.writeHead(302, { location: '/b' }).end();
+    else response.end(url);
+  });
+  const file = await download({ url: `http://${mirror}//v1/a.jar`, sha256: hashOf('/b') });
+  expect(String(file)).toBe('/b');
+});
+
 describe('the login of a mirror', () => {
   it('follows a redirect within the mirror, but not one to another server', async () => {
     const logins: (string | undefined)[] = [];
