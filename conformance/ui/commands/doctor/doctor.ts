@@ -132,6 +132,7 @@ async function machineFindings(options: DoctorOptions): Promise<Finding[]> {
     return `${version} at ${path}`;
   });
   const findings: Finding[] = [node, java];
+  if (java.state === 'ok') findings.push(...(await javaHomeFindings(options.environment)));
   findings.push(...(await jarFindings(options, java.state === 'ok')));
   findings.push(await runProbe('Z3', 'absent', () => z3Version(options.cwd)));
   findings.push(
@@ -141,6 +142,16 @@ async function machineFindings(options: DoctorOptions): Promise<Finding[]> {
   );
   findings.push(await runProbe('temporary files', 'missing', () => requireWritable(tmpdir())));
   return findings;
+}
+
+/** A Java on PATH hides a broken JAVA_HOME, although the user expects that one to run. */
+async function javaHomeFindings(environment: NodeJS.ProcessEnv): Promise<Finding[]> {
+  const home = environment['JAVA_HOME'];
+  if (!home) return [];
+  const { path } = await findJava({ environment });
+  if (dirname(path) === join(home, 'bin')) return [];
+  const found = `${home} has no working Java ${javaMajorMin} or newer, so the one on PATH is used`;
+  return [{ name: 'JAVA_HOME', state: 'absent', found, next: 'Correct JAVA_HOME, or unset it.' }];
 }
 
 async function z3Version(cwd: string): Promise<string> {
