@@ -14,6 +14,8 @@ export interface RunContext {
   readonly libraries: readonly string[];
   readonly limits: { readonly timeoutMs: number; readonly memoryMb: number };
   readonly seed: number;
+  /** The value of `--seed`, which a command that repeats a check needs too. */
+  readonly flaggedSeed?: number | undefined;
   /** The folder of the result cache. With --no-cache, it is a new, empty folder. */
   readonly cache: string;
   /** The cache folder for the transpiled sources of bindings. */

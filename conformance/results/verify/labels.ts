@@ -9,7 +9,8 @@ import type { Share } from './counts.ts';
 /**
  * The `bisim verify` command that reruns one model or mutant, with its name quoted for the shell.
  */
-export const verifyOnlyCommand = (name: string): string => `bisim verify --only ${shellWord(name)}`;
+export const verifyOnlyCommand = (name: string, seed?: number): string =>
+  `bisim verify --only ${shellWord(name)}${seed === undefined ? '' : ` --seed ${seed}`}`;
 
 /** Manifests and reports call the default tier `fast`, although `first` is faster. */
 export const tierName = (tier: TierSelection): string => (tier === 'fast' ? 'default' : tier);

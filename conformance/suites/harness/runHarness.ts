@@ -59,7 +59,12 @@ export async function runHarness(
   const ended = new AbortController();
   const signal = AbortSignal.any([host.signal, ended.signal]);
   const threads = new HarnessThreads(request.harness.path, context, signal);
-  const tally = new RunTally(request.harness, request.tier, request.directories);
+  const tally = new RunTally(
+    request.harness,
+    request.tier,
+    request.directories,
+    context.flaggedSeed,
+  );
   try {
     host.onCounted(loading);
     const description = await host.schedule({ name: loading, after: [], signal }, () =>

@@ -63,6 +63,7 @@ export class RunTally {
   readonly failures: Problem[] = [];
   readonly #harness: DeclaredHarness;
   readonly #tier: TierSelection;
+  readonly #flaggedSeed: number | undefined;
   readonly #runs = {
     tours: { run: 0, followed: 0 },
     counterexamples: { run: 0, followed: 0 },
@@ -82,9 +83,15 @@ export class RunTally {
   #comparedResults = 0;
   #sample: HistorySample | undefined;
 
-  constructor(harness: DeclaredHarness, tier: TierSelection, directories: readonly string[]) {
+  constructor(
+    harness: DeclaredHarness,
+    tier: TierSelection,
+    directories: readonly string[],
+    flaggedSeed?: number,
+  ) {
     this.#harness = harness;
     this.#tier = tier;
+    this.#flaggedSeed = flaggedSeed;
     this.#shares = directories.map((directory) => ({
       room: directory,
       runs: 0,
@@ -218,7 +225,7 @@ export class RunTally {
 
   #problem(kind: string, message: string): Problem {
     const { name: subject, path: file } = this.#harness;
-    const repeat = `${verifyOnlyCommand(subject)} --tier ${tierName(this.#tier)}`;
+    const repeat = `${verifyOnlyCommand(subject, this.#flaggedSeed)} --tier ${tierName(this.#tier)}`;
     return { ...plainError(kind, message), subject, places: [{ file }], repeat };
   }
 

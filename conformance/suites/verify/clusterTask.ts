@@ -33,7 +33,7 @@ export async function runClusterTask(
   // The other shards are tasks of the same run.
   const ownGaps = gaps.filter(({ id }) => id !== 'not-selected');
   const problems = clusterProblems(report, name, file && resolve(context.root, file)).map(
-    (each) => ({ ...each, repeat: each.repeat ?? verifyOnlyCommand(name) }),
+    (each) => ({ ...each, repeat: each.repeat ?? verifyOnlyCommand(name, context.flaggedSeed) }),
   );
   return {
     ...emptyResult,

@@ -86,7 +86,12 @@ function withOrigin(check: ModelCheck, { model, context }: ModelTaskContext): Mo
     check.verdict === 'ok' ? undefined : { ...originOf({ ...model, libraryPaths }), ...code, seed };
   const complete = (problem: Problem): Problem =>
     isError(problem)
-      ? { ...problem, subject, origin, repeat: problem.repeat ?? verifyOnlyCommand(subject) }
+      ? {
+          ...problem,
+          subject,
+          origin,
+          repeat: problem.repeat ?? verifyOnlyCommand(subject, context.flaggedSeed),
+        }
       : { ...problem, subject };
   return {
     ...check,

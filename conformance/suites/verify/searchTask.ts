@@ -38,7 +38,7 @@ async function search(
   budget: SampleBudget,
 ): Promise<[ModelReplayResult, ModelResult]> {
   const { name, row } = taskContext.model;
-  const { root, libraries, checker, limits } = taskContext.context;
+  const { root, libraries, checker, limits, flaggedSeed } = taskContext.context;
   const [files, { jar, signal }] = projectModelInputs(taskContext);
   const result = await checkModel(files, {
     ...limits,
@@ -60,7 +60,7 @@ async function search(
   const sample =
     result.sample &&
     withRepeat(result.sample, relative(root, files.module), relative(root, files.cfg), flags);
-  const repeat = sample?.repeat ?? verifyOnlyCommand(name);
+  const repeat = sample?.repeat ?? verifyOnlyCommand(name, flaggedSeed);
   const searched: ModelReplayResult = {
     ...withoutCode,
     verdict: verdictOf(result),

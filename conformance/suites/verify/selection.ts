@@ -22,8 +22,8 @@ import { nearNames } from '../../base/text/closestName.ts';
 
 export interface SelectionOptions {
   readonly tier: TierSelection;
-  /** Selects the models whose name or directory contains this text, and the mutants that they kill. */
-  readonly only?: string;
+  /** Selects the models whose name or directory contains one of these texts, and their mutants. Default: all. */
+  readonly only?: readonly string[];
   readonly isTierExplicit?: boolean;
   readonly shard?: Shard | undefined;
   /** The checks of `shard`, which `select` computes. */
@@ -57,7 +57,9 @@ export function select<Options extends SelectionOptions>(
     ...project.races.map(selectableRaces),
     ...project.clusters.map(selectableCluster),
   ];
-  requireSelection(checks, unsharded);
+  const { only = [] } = request;
+  if (only.length === 0) requireSelection(checks, unsharded);
+  for (const text of only) requireSelection(checks, { ...unsharded, only: [text] });
   const selected = checks.filter((check) => whyNotSelected(check, unsharded) === undefined);
   const shardNames =
     request.shard && namesInShard(selected.map(shardedCheckOf(project)), request.shard);
@@ -99,11 +101,8 @@ export function otherTier(tier: Tier, options: SelectionOptions): Skip {
   return { reason: `${tierName(tier)} tier: ${tierCommand(tier, options)}`, cause: 'tier' };
 }
 
-function matchesOnly(
-  { name, specDirectory }: Selectable,
-  { only = '' }: SelectionOptions,
-): boolean {
-  return `${specDirectory}/${name}`.includes(withSlashes(only));
+function matches({ name, specDirectory }: Selectable, text: string): boolean {
+  return `${specDirectory}/${name}`.includes(withSlashes(text));
 }
 
 /**
@@ -112,12 +111,13 @@ function matchesOnly(
  * explicitly. If it matches only the spec directory, the tier applies.
  */
 export function whyNotSelected(check: Selectable, options: SelectionOptions): Skip | undefined {
-  const { tier, only, isTierExplicit = false, shardNames, unchangedNames } = options;
-  if (!matchesOnly(check, options))
-    return { reason: `not chosen by --only ${only}`, cause: 'only' };
-  const isSelectedByName =
-    only !== undefined &&
-    (only === check.name || !`${check.specDirectory}/`.includes(withSlashes(only)));
+  const { tier, only = [], isTierExplicit = false, shardNames, unchangedNames } = options;
+  const matching = only.filter((text) => matches(check, text));
+  if (only.length > 0 && matching.length === 0)
+    return { reason: `not chosen by --only ${only.join(', ')}`, cause: 'only' };
+  const isSelectedByName = matching.some(
+    (text) => text === check.name || !`${check.specDirectory}/`.includes(withSlashes(text)),
+  );
   if (!includesTier(tier, tierOf(check)) && (!isSelectedByName || isTierExplicit))
     return otherTier(tierOf(check), options);
   if (shardNames?.has(check.name) === false) return { reason: 'in another shard', cause: 'shard' };
@@ -126,9 +126,9 @@ export function whyNotSelected(check: Selectable, options: SelectionOptions): Sk
     : undefined;
 }
 
-/** Throws if the run selects nothing, so that a misspelt name or an empty tier does not pass. */
+/** Throws if the tier or one `--only` selects nothing, so that a misspelt name does not pass. */
 function requireSelection(checks: readonly Selectable[], options: SelectionOptions): void {
-  const { only, tier } = options;
+  const { tier, only: [only] = [] } = options;
   if (checks.some((check) => whyNotSelected(check, options) === undefined)) return;
   const hasOnlyConfig = checks.length > 0 && checks.every(({ isInConfig }) => isInConfig);
   if (only === undefined) {
@@ -143,7 +143,7 @@ function requireSelection(checks: readonly Selectable[], options: SelectionOptio
     );
   }
   const matchingTiers = tiers.filter((each) =>
-    checks.some((check) => tierOf(check) === each && matchesOnly(check, options)),
+    checks.some((check) => tierOf(check) === each && matches(check, only)),
   );
   const [lowestTier] = matchingTiers;
   if (lowestTier !== undefined)

@@ -38,6 +38,7 @@ import type { TaskResult } from './task.ts';
 import { readGuardRecord } from './guardRecord.ts';
 import { judgeGuards } from './idleGuards.ts';
 import { makeVerifyProgress, type VerifyListener } from './verifyProgress.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
 import { baselinePathOf } from '../../base/io/configNames.ts';
 import type { BaselineUpdate } from '../../base/verdict/baseline.ts';
 import { summarizeWithBaseline } from './baselineRun.ts';
@@ -49,7 +50,9 @@ export interface VerifyRequest {
   readonly from: string;
   readonly config?: string;
   readonly tier: TierSelection;
-  readonly only?: string;
+  readonly only: readonly string[];
+  /** Replaces the `seed` of the project's config. */
+  readonly seed?: number | undefined;
   /** Whether `tier` also limits the models that `only` selects by name. Default: false. */
   readonly isTierExplicit?: boolean;
   /**
@@ -95,10 +98,16 @@ export async function verifyProject(
 ): Promise<VerifiedProject> {
   const startMs = performance.now();
   const loadedSinceMs = Date.now() + 1;
-  rejectInvalidOptions('verify', { parallel: options.parallel });
+  rejectInvalidOptions('verify', { parallel: options.parallel, seed: options.seed });
+  if (options.seed !== undefined && options.baseline !== undefined) {
+    const message = 'a baseline records the runs of the config’s seed, so --seed cannot update it';
+    throw new UsageError('flags', message, 'Omit --seed, or set `seed` in the config.');
+  }
   const transpileCacheFolder = cacheFolder('transpiled');
   const config = findConfig(options.from, options.config);
-  const loadedConfig = await loadConfig(config, transpileCacheFolder);
+  const written = await loadConfig(config, transpileCacheFolder);
+  const { seed = written.config.seed } = options;
+  const loadedConfig = { ...written, config: { ...written.config, seed } };
   const { project, java, jar } = await withJar(loadedConfig, options, async (awaitJar) => {
     const loaded = await loadSelected(loadedConfig, options, transpileCacheFolder);
     const found = await javaForRun(loaded, { ...options, onNotice: listener.notice });
@@ -140,7 +149,7 @@ export async function verifyProject(
         tlc: jar?.version ?? null,
         node: process.versions.node,
       },
-      complete: options.only === undefined,
+      complete: options.only.length === 0,
       shard: options.shard,
       policy: options.gaps ?? project.gaps,
       interrupted: options.signal.aborted,
@@ -208,6 +217,7 @@ function makeContext(project: Project, inputs: ContextInputs): RunContext {
     libraries,
     limits,
     seed,
+    flaggedSeed: options.seed,
     cache,
     transpiled: transpileCacheFolder,
     temporary: temporaryFolder,

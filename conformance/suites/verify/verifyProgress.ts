@@ -23,7 +23,7 @@ export interface VerifyProgressInput {
   readonly options: {
     readonly signal: AbortSignal;
     readonly tier: TierSelection;
-    readonly only?: string;
+    readonly only: readonly string[];
     readonly shard?: Shard | undefined;
     readonly gaps?: GapPolicy | undefined;
     readonly isWatched?: boolean | undefined;
@@ -79,7 +79,7 @@ export function makeVerifyProgress(
   const { signal, tier, shard } = options;
   const { tasks, skipped, omitted } = planned;
   const policy = options.gaps ?? project.gaps;
-  const complete = options.only === undefined;
+  const complete = options.only.length === 0;
   const verdicts = new EarlyVerdicts(
     { project, titles, skipped, omitted, tier, shard, policy, complete },
     tasks.map(({ task }) => task),

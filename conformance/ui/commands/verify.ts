@@ -9,6 +9,8 @@ import {
   jarFlags,
   projectConfig,
   checkerFlags,
+  repeatable,
+  seed,
   shard,
   text,
   toggle,
@@ -36,8 +38,8 @@ const flags = {
   ),
   config: projectConfig,
   only: withDetails(
-    text('TEXT', 'Run only the checks whose name or spec directory contains this text'),
-    'It selects models, proofs, combinations, harnesses, races and clusters, with their mutants. A cfg stands for its model’s name. Selecting nothing is an error',
+    repeatable(text('TEXT', 'Run only the checks whose name or spec directory contains this text')),
+    'It selects models, proofs, combinations, harnesses, races and clusters, with their mutants. A cfg stands for its model’s name. A text that selects nothing is an error',
   ),
   changed: withDetails(
     toggle('Skip the checks of code whose files are unchanged since their last pass', false),
@@ -48,6 +50,7 @@ const flags = {
     'An inconclusive check does not stop the run',
   ),
   consequences: consequencesFlag,
+  seed: seed('Random seed, in place of the config’s'),
   shard,
   workers: integer(
     1,

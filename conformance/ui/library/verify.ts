@@ -10,7 +10,11 @@ export type { VerifyResult };
 
 // Only the command writes a baseline. A test that did would pass with every new gap.
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`, and have their defaults. */
-export interface VerifyOptions extends Omit<VerifyRequest, 'baseline' | 'isWatched' | 'tier'> {
+export interface VerifyOptions extends Omit<
+  VerifyRequest,
+  'baseline' | 'isWatched' | 'tier' | 'only'
+> {
+  readonly only: string | readonly string[];
   /** `default` may also be written `fast`, as in a report. */
   readonly tier: VerifyRequest['tier'] | 'default';
   /** Default: no progress is shown. */
@@ -28,6 +32,7 @@ const optionNames = exhaustiveFieldList<VerifyOptions>()([
   'config',
   'tier',
   'only',
+  'seed',
   'isTierExplicit',
   'changed',
   'shard',
@@ -82,6 +87,7 @@ function requestOf(options: Partial<VerifyOptions>): Omit<VerifyRequest, 'signal
     ...request,
     from: request.from ?? process.cwd(),
     tier: storedTier(request.tier ?? 'default'),
+    only: [request.only ?? []].flat(),
     cache: request.cache ?? true,
     record: request.record ?? false,
     pictures: request.pictures ?? false,

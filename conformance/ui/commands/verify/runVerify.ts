@@ -44,7 +44,7 @@ export function rejectConflictingFlags(flags: VerifyFlags): void {
 
 /** The option `pictures` asks for the attachments that only an HTML report shows. */
 function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<VerifiedProject> {
-  const { cache, record, tier, config, only, jar } = flags;
+  const { cache, record, tier, config, only = [], seed, jar } = flags;
   const { cwd, progress: sink, environment, signal } = context;
   rejectConflictingFlags(flags);
   const request: VerifyRequest = {
@@ -66,7 +66,8 @@ function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<Ve
     checker: flags.checker,
     engineTimeoutMs: flags.engineTimeout && flags.engineTimeout * 1000,
     ...(config === undefined ? {} : { config }),
-    ...(only === undefined ? {} : { only: only.endsWith('.cfg') ? cfgStem(only) : only }),
+    only: only.map((text) => (text.endsWith('.cfg') ? cfgStem(text) : text)),
+    seed,
     ...(jar === undefined ? {} : { jar }),
   };
   return verifyProject(request, progressPrinter({ sink, environment }));

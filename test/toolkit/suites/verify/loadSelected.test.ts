@@ -34,7 +34,7 @@ async function load(request: Partial<SelectionOptions>, files = {}) {
   return loadSelected(config, { tier: 'fast', ...request }, cache);
 }
 
-it.each([{ only: 'MCRegister' }, { tier: 'first' }, { shard: { index: 0, count: 2 } }] as const)(
+it.each([{ only: ['MCRegister'] }, { tier: 'first' }, { shard: { index: 0, count: 2 } }] as const)(
   'loads no binding of a spec directory that %j leaves out',
   async (request) => {
     const { models, mutants } = await load(request);
@@ -48,7 +48,7 @@ it('loads the bindings of every selected directory', async () => {
 });
 
 it('rejects a misspelt name before it loads any binding', async () => {
-  const loading = load({ only: 'MCRegistr' }, { 'test/register.ts': throwing });
+  const loading = load({ only: ['MCRegistr'] }, { 'test/register.ts': throwing });
   await expect(loading).rejects.toThrow('--only MCRegistr matches no model');
 });
 

@@ -164,22 +164,24 @@ describe('--only', () => {
     plan(project, { tier: 'fast', java: false, ...options }).tasks.map(({ task }) => task.name);
 
   it.each([
-    [{ only: 'specs' }, ['Small']],
-    [{ only: 'specs/', isTierExplicit: true }, ['Small']],
-    [{ only: 'specs', tier: 'long' }, ['Small', 'Huge']],
-    [{ only: 'Hug' }, ['Huge']],
+    [{ only: ['specs'] }, ['Small']],
+    [{ only: ['specs/'], isTierExplicit: true }, ['Small']],
+    [{ only: ['specs'], tier: 'long' }, ['Small', 'Huge']],
+    [{ only: ['Hug'] }, ['Huge']],
+    [{ only: ['Small', 'Hug'] }, ['Small', 'Huge']],
   ] as const)('with %j selects %j', (options, expected) => {
     expect(names(options)).toEqual(expected);
   });
 
   it('is a usage error if it selects nothing', () => {
-    expect(() => names({ only: 'Smal1' })).toThrow(
+    expect(() => names({ only: ['Smal1'] })).toThrow(
       expect.objectContaining({
         message: expect.stringContaining('--only Smal1 matches no model'),
         next: expect.stringContaining('the nearest are Small'),
       }),
     );
-    expect(() => names({ only: 'Huge', isTierExplicit: true })).toThrow('long tier');
+    expect(() => names({ only: ['Huge'], isTierExplicit: true })).toThrow('long tier');
+    expect(() => names({ only: ['Small', 'Hugo'] })).toThrow('--only Hugo matches no model');
   });
 });
 

@@ -96,6 +96,17 @@ describe('a binding without a spec', { timeout: 60_000 }, () => {
     expect(again.problems[0]).toMatch(/^racy: .*overlapped/);
   });
 
+  it(
+    'takes its seed from --seed, which the command to repeat it keeps',
+    { tags: 'full' },
+    async () => {
+      const { bisim, verify } = project({ races: [racy], seed: 3 });
+      expect((await verify('--seed', '7')).seed).toBe(7);
+      expect((await bisim('verify', '--seed', '7')).stdout).toContain('--only racy --seed 7');
+      expect((await bisim('verify', '--seed', '7', '--baseline')).exitCode).toBe(2);
+    },
+  );
+
   it('runs in one shard, and is stopped by --bail', { tags: 'full' }, async () => {
     const { verify } = project({ races: [racy, good] });
     expect((await verify('--shard', '2/2')).races).toMatchObject([{ name: 'good' }]);

@@ -94,7 +94,7 @@ describe('the plan', () => {
   it('is a usage error if the tier has nothing that was asked for', () => {
     const unmarked = { ...project, models: [usual], mutants: [], proofs: [] };
     expect(() => namesOf({ tier: 'first' }, unmarked)).toThrow('--tier first selects no check');
-    expect(() => namesOf({ tier: 'first', only: 'Usual', isTierExplicit: true })).toThrow(
+    expect(() => namesOf({ tier: 'first', only: ['Usual'], isTierExplicit: true })).toThrow(
       '--only Usual matches only checks of the default tier',
     );
   });

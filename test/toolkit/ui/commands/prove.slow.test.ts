@@ -71,7 +71,7 @@ describe('proofs in models.json', () => {
   it.each([
     [{}, ['mutant Twice (specs/Bucket.tla)', 'Slow']],
     [{ tier: 'long' }, []],
-    [{ only: 'Slow' }, ['Safe', 'mutant Twice (specs/Bucket.tla)']],
+    [{ only: ['Slow'] }, ['Safe', 'mutant Twice (specs/Bucket.tla)']],
     [{ java: false }, ['Safe', 'mutant Twice (specs/Bucket.tla)', 'Slow']],
   ] as const)('are listed as skipped under the options %j', async (options, expected) => {
     const { proofs } = await writeManifests(
