@@ -1,7 +1,7 @@
 // Our own modules Apalache, Variants and Option, with the meaning that Apalache's manual gives their
 // operators. As in javaDefinitions.ts, `$` stands for the prefix of local names.
 
-import { expandDefinition, foldOver } from './javaDefinitions.ts';
+import { expandDefinition, foldOver, replacementPrefix } from './javaDefinitions.ts';
 import { placeholderDefinitions } from './placeholders.ts';
 import type { LibraryModule } from './proofLibrary/modules.ts';
 
@@ -24,29 +24,33 @@ const apalache = [
   ...placeholderDefinitions('Apalache'),
 ];
 
-/**
- * A variant maps its tag to its value, as in the module that Apalache ships for TLC. With a record
- * of tag and value, TLC would compare the values of different tags, and fail if their types differ.
- */
+/** A variant is the record that ITF has for it, so that traces of Apalache and Quint match. */
 const variants = [
   'UNIT == "U_OF_UNIT"',
-  tla`Variant($tag, $value) == [$key \in {$tag} |-> $value]`,
-  tla`VariantTag($variant) == CHOOSE $tag \in DOMAIN $variant : TRUE`,
-  tla`VariantFilter($tag, $set) == {$each[$tag] : $each \in {$any \in $set : $tag \in DOMAIN $any}}`,
-  tla`VariantGetOrElse($tag, $variant, $default) == IF $tag \in DOMAIN $variant THEN $variant[$tag] ELSE $default`,
-  'VariantGetUnsafe($tag, $variant) == $variant[$tag]',
+  'Variant($tag, $value) == [tag |-> $tag, value |-> $value]',
+  'VariantTag($variant) == $variant.tag',
+  tla`VariantFilter($tag, $set) == {$each.value : $each \in {$any \in $set : $any.tag = $tag}}`,
+  'VariantGetOrElse($tag, $variant, $default) == IF $variant.tag = $tag THEN $variant.value ELSE $default',
+  'VariantGetUnsafe($tag, $variant) == CASE $variant.tag = $tag -> $variant.value',
 ];
+
+/**
+ * TLC compares records field by field, in its order of strings, and fails on values of different
+ * types. With our variants, their tags must therefore come first.
+ */
+export const withTagFirst = (order: readonly string[]): readonly string[] =>
+  order.includes(`${replacementPrefix}variant`) ? [...new Set(['tag', ...order])] : order;
 
 const option = [
   'Some($value) == Variant("Some", $value)',
   'None == Variant("None", UNIT)',
   'IsSome($option) == VariantTag($option) = "Some"',
   'IsNone($option) == VariantTag($option) = "None"',
-  'OptionCase($option, $some(_), $none(_)) == IF IsSome($option) THEN $some($option["Some"]) ELSE $none(UNIT)',
-  'OptionFlatMap($op(_), $option) == IF IsSome($option) THEN $op($option["Some"]) ELSE None',
-  'OptionMap($op(_), $option) == IF IsSome($option) THEN Some($op($option["Some"])) ELSE None',
+  'OptionCase($option, $some(_), $none(_)) == IF IsSome($option) THEN $some($option.value) ELSE $none(UNIT)',
+  'OptionFlatMap($op(_), $option) == IF IsSome($option) THEN $op($option.value) ELSE None',
+  'OptionMap($op(_), $option) == IF IsSome($option) THEN Some($op($option.value)) ELSE None',
   'OptionGetOrElse($option, $default) == VariantGetOrElse("Some", $option, $default)',
-  'OptionToSeq($option) == IF IsSome($option) THEN <<$option["Some"]>> ELSE <<>>',
+  'OptionToSeq($option) == IF IsSome($option) THEN <<$option.value>> ELSE <<>>',
   'OptionToSet($option) == VariantFilter("Some", {$option})',
   tla`OptionGuess($set) == IF $set = {} THEN None ELSE Some(CHOOSE $any \in $set : TRUE)`,
   'OptionFunApp($fn, $option) == OptionMap(LAMBDA $key : $fn[$key], $option)',

@@ -2,6 +2,7 @@
 // go into the stage's copy of the root module. A new root that extends it would hide its LOCAL
 // definitions from the cfg.
 
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { withDefinitions } from '../modules/withDefinitions.ts';
@@ -51,7 +52,9 @@ export async function stageRoot(
   if (lines.length > 0) await appendToModule(join(stage.specs, `${root}.tla`), lines);
   let cfg = invariant.length === 0 ? numbers.cfg : `INVARIANT BisimEvaluated ${numbers.cfg}`;
   // Generated identifiers would change TLC's order of strings, and therefore the results of CHOOSE.
-  if (options.root !== undefined || lines.length > 0)
+  // Variants need another order than TLC's own.
+  const hasVariants = existsSync(join(stage.specs, 'Variants.tla'));
+  if (options.root !== undefined || lines.length > 0 || hasVariants)
     cfg = withStringOrder(cfg, specOrder(options, originalCfg, jar));
   await replaceFile(join(stage.specs, `${root}.cfg`), cfgForJar(cfg, jar));
   return root;

@@ -6,6 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import { isModule } from '../jarContents.ts';
 import { readModuleIfPresent } from '../../modules/readModule.ts';
 import { zipEntries } from '../../../base/io/zipEntries.ts';
+import { withTagFirst } from '../apalacheModules.ts';
 import type { Jar } from '../jar.ts';
 import { guardPlaceholders } from '../placeholders.ts';
 import { proofStandIns } from '../proofLibrary/standIns.ts';
@@ -57,5 +58,6 @@ export function moduleTexts(spec: SpecModules, jar: Jar): ModuleTexts {
 /** Returns the string order that TLC uses when it checks the root module under this cfg. */
 export function specOrder(spec: SpecModules, cfg: string, jar: Jar): readonly string[] {
   const root = basename(spec.module, '.tla');
-  return internOrder({ root, cfg, rolling: jar.rolling, textOf: moduleTexts(spec, jar) });
+  const textOf = moduleTexts(spec, jar);
+  return withTagFirst(internOrder({ root, cfg, rolling: jar.rolling, textOf }));
 }

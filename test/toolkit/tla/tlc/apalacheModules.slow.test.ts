@@ -20,6 +20,7 @@ ASSUME SetAsFun({<<1, 2>>, <<3, 4>>})[3] = 4 /\ MkSeq(2, Double) = <<2, 4>> /\ M
 ASSUME FunAsSeq([i \in 1..5 |-> i], 4, 2) = <<1, 2>> /\ FunAsSeq(<<7>>, 1, 3) = <<7>>
 ASSUME ApaFoldSeqLeft(Append, <<>>, <<5, 4>>) = <<5, 4>> /\ ApaFoldSet(Append, <<>>, {3}) = <<3>>
 ASSUME Repeat(Append, 3, <<9>>) = <<9, 1, 2, 3>> /\ Repeat(Append, 0, <<9>>) = <<9>>
+ASSUME Some(1) = [value |-> 1, tag |-> "Some"]
 ASSUME Skolem(\E n \in Expand({1}) : ConstCardinality(n = 1))
 ASSUME VariantTag(None) = "None" /\ VariantGetUnsafe("None", None) = UNIT /\ IsNone(None) /\ ~IsSome(None)
 ASSUME OptionMap(Double, Some(2)) = Some(4) /\ OptionMap(Double, None) = None
