@@ -17,9 +17,7 @@ export interface ModuleNames {
   readonly exported: ReadonlySet<string>;
   /** Also its LOCAL definitions. */
   readonly defined: ReadonlySet<string>;
-  /** Its constants and variables. */
-  readonly declared: ReadonlySet<string>;
-  /** All of these, and also LET definitions, parameters and bound variables. */
+  /** Also constants, variables, LET definitions, parameters and bound variables. */
   readonly introduced: ReadonlySet<string>;
 }
 
@@ -140,7 +138,6 @@ function readNames(text: string): ModuleNames {
   const imports: Import[] = [];
   const exported = new Set<string>();
   const defined = new Set<string>();
-  const declared = new Set<string>();
   const introduced = new Set<string>();
   // The module's own header makes this 0. A nested module or a LET raises it.
   let nesting = -1;
@@ -158,7 +155,7 @@ function readNames(text: string): ModuleNames {
       defined.add(name);
       if (prefix !== 'LOCAL') exported.add(name);
     } else if (declarations.has(word)) {
-      for (const name of listAfter(words, at)) declared.add(name);
+      for (const name of listAfter(words, at)) introduced.add(name);
     } else if (word === 'EXTENDS') {
       const visibility = nesting === 0 ? 'exported' : 'named';
       for (const module of listAfter(words, at)) imports.push({ module, visibility });
@@ -170,7 +167,7 @@ function readNames(text: string): ModuleNames {
       for (const name of namesBoundAt(words, at)) introduced.add(name);
     }
   }
-  return { imports, exported, defined, declared, introduced: introduced.union(declared) };
+  return { imports, exported, defined, introduced };
 }
 
 export const moduleNames: (text: string) => ModuleNames = cachedByText(readNames);

@@ -148,6 +148,8 @@ describe('the inputs and outputs of Porcupine', () => {
   it.each([
     ['ok', { Ok: false, Exists: true, Value: 'x' }],
     ['ok', { Err: '', Text: 'x' }],
+    ['ok', { Ok: false, Value: 'x' }],
+    ['violation', { Err: '<nil>', Value: 'y' }],
     ['violation', { Err: 'ErrNoKey', Value: '' }],
     ['violation', {}],
     ['unknown', { Err: 'timeout', Value: '' }],
@@ -161,6 +163,48 @@ describe('the inputs and outputs of Porcupine', () => {
         ]),
       ),
     ).toBe(verdict);
+  });
+
+  it.each([
+    ['ok', 'x'],
+    ['violation', 'y'],
+  ])('give %s if a cas omits its flag, and a read then returns %j', async (verdict, Value) => {
+    const cas = { Op: 'cas', Key: 'a', From: 'other', To: 'y' };
+    const history = marshal([
+      [put, {}],
+      [cas, {}],
+      [get, { Value }],
+    ]);
+    expect(await verdictOf(history)).toBe(verdict);
+  });
+
+  it('may omit a zero that was written', async () => {
+    const history = marshal([
+      [get, {}],
+      [put, {}],
+      [{ ...put, Value: '' }, {}],
+      [get, {}],
+    ]);
+    expect(await verdictOf(history)).toBe('ok');
+    expect(await verdictOf(history.toSpliced(2, 1))).toBe('violation');
+  });
+
+  it('may mark the calls that failed in an unknown field', async () => {
+    const history = marshal([
+      [put, {}],
+      [{ ...put, Value: 'y', Rejected: true }, {}],
+      [get, { Value: 'x' }],
+    ]);
+    expect(await verdictOf(history)).toBe('unknown');
+  });
+
+  it('may have the status in the input', async () => {
+    const history = marshal([
+      [{ ...put, Status: 'ok' }, {}],
+      [{ ...put, Value: 'y', Status: 'fail' }, {}],
+      [{ ...get, Status: 'ok' }, { Value: 'x' }],
+    ]);
+    expect(await verdictOf(history)).toBe('ok');
   });
 
   it('may say that a write was refused, unless the flag is never set', async () => {

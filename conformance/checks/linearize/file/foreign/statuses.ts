@@ -31,6 +31,9 @@ export const statusAdvice =
 /** The names of a flag that says whether a read found its key. */
 export const foundFlags: readonly string[] = ['found', 'exists', 'present'];
 
+/** What Go prints for a nil error, and what services answer in a field such as `Err`. */
+export const noErrorWords: RegExp = /^(?:ok|success|nil|null|none|noerror)$/;
+
 export const missingKeyWords: RegExp = /^(?:err)?(?:(?:key)?notfound|no(?:such)?key)$/;
 
 /** Whether a field only says if a read has found its key, which succeeds either way. */
