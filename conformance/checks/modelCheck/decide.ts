@@ -14,8 +14,10 @@
 import { readModule } from '../../tla/modules/readModule.ts';
 import { formatCfg, namesIn } from '../../tla/spec/cfg.ts';
 import { sectionList } from '../../tla/tlc/cfgSections.ts';
+import { rejectMistranslatedFairness } from '../../tla/tlc/currentTranslation.ts';
 import { compositionProperty } from '../../tla/tlc/features.ts';
 import { hasIoCode } from '../../tla/tlc/sideEffects.ts';
+import { UsageError } from '../../base/errors/usageError.ts';
 import { gap } from '../../base/verdict/findings.ts';
 import type { CheckContext, SearchOutcome } from './checkTypes.ts';
 import { findRepeatedDraw } from './randomChoice.ts';
@@ -56,10 +58,15 @@ export async function decideModel(context: CheckContext): Promise<SearchOutcome>
     const failure = { verdict: 'error', kind: 'evaluation', message, diagnostic } as const;
     return { search: searchResult('tlc', { ...failure, ...(location && { location }) }), next };
   }
+  if (model.cfg.properties.length > 0) rejectMistranslatedFairness(model.closure);
   const missingLog = findMissingLog(context);
   if (missingLog !== undefined) return missingLog;
+  const repeatedDraw = options.checker === 'engine' ? undefined : await findRepeatedDraw(context);
+  // A graph, behaviours and Java overrides all need TLC.
+  if (repeatedDraw !== undefined && (options.output !== undefined || options.allowOverrides))
+    throw new UsageError('spec', repeatedDraw, 'Change the spec in that way.');
   const choice = chooseChecker(options, {
-    tlcLimitation: findTlcLimitation(context) ?? (await findRepeatedDraw(context)),
+    tlcLimitation: findTlcLimitation(context) ?? repeatedDraw,
     mayReadLog: model.closure.some((path) => readModule(path).includes('ndJsonDeserialize')),
   });
   if (choice.type === 'limited')

@@ -32,13 +32,17 @@ export async function findRepeatedDraw(context: CheckContext): Promise<string | 
   const roots = [cfg.specification, cfg.init, cfg.next].map((name) => syntax.named(name ?? ''));
   const draws = (definition: Definition): boolean =>
     syntax.usedBy([definition]).some(({ name }) => randomOperator.test(name));
-  for (const element of formulasIn(roots, syntax)) {
+  const formulas = formulasIn(roots, syntax);
+  // Each use of an action is meant to draw again.
+  const isValue = ({ arity, level, body }: Definition): boolean =>
+    arity === 0 && (level < 2 || !formulas.has(body!));
+  for (const element of formulas) {
     const definitions = (child(element, 'opDefs')?.children ?? []).flatMap(
       (each) => syntax.definition(childText(each, 'UID')) ?? [],
     );
     const scope = [element, ...definitions.flatMap(({ body }) => body ?? [])];
     const named = definitions.find(
-      (each) => each.arity === 0 && each.level < 2 && draws(each) && mayRepeat(each, scope, syntax),
+      (each) => isValue(each) && draws(each) && mayRepeat(each, scope, syntax),
     );
     if (named !== undefined)
       return `TLC draws ${named.name} (${positionText(named.span)}) again at each use, unless you replace the LET with \\E ${named.name} \\in {…}`;

@@ -54,9 +54,10 @@ async function findReason(
     return falseAssume === undefined ? 'The engine finds every ASSUME true.' : undefined;
   }
   // This program lacks the temporal properties, parts of which TLC checks as invariants. TLC also
-  // omits the last state if another step from the one before it cannot be evaluated.
+  // omits the last state if another step from the one before it cannot be evaluated, and a
+  // simulation omits those that have an infinite set.
   const { temporal } = program.behaviour;
-  const isComplete = typeof request.mode === 'object' || trace.length >= depth;
+  const isComplete = typeof request.mode !== 'object' && trace.length >= depth;
   const isKnown = temporal.length === 0 || program.invariants.some(({ name }) => name === property);
   const canJudgeEnd =
     kind === 'deadlock' || (isComplete && isKnown && !temporal.includes(property ?? ''));

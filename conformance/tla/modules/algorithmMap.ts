@@ -8,6 +8,7 @@
  */
 import { expandTabs, type SourceRange } from '../../base/errors/diagnostic.ts';
 import type { Origin } from './origin.ts';
+import type { TranslatorFault } from './translatorFaults.ts';
 import {
   readMapping,
   type MappingGroup,
@@ -22,6 +23,8 @@ import {
 export interface Translation {
   readonly text: string;
   readonly mapping: string;
+  /** Set if the text does not mean what the algorithm says. */
+  readonly fault?: TranslatorFault | undefined;
 }
 
 const linesOf = (text: string): string[] => text.split(/\r\n|\r|\n/);
@@ -83,6 +86,7 @@ const compare = (a: Position, b: Position): number => a.line - b.line || a.colum
 export class AlgorithmMap {
   /** The user's text, followed by the lines that only the checked text has. */
   readonly shownText: string;
+  readonly fault: TranslatorFault | undefined;
   readonly #written: readonly string[];
   readonly #checked: readonly string[];
   readonly #markers: { readonly begin: number; readonly end: number };
@@ -100,8 +104,9 @@ export class AlgorithmMap {
   constructor(
     readonly writtenText: string,
     readonly checkedText: string,
-    { text, mapping }: Translation,
+    { text, mapping, fault }: Translation,
   ) {
+    this.fault = fault;
     const [written, checked, fresh] = [linesOf(writtenText), linesOf(checkedText), linesOf(text)];
     this.shownText = [...written, ...checked.slice(written.length)].join('\n');
     this.#written = written.map(expandTabs);

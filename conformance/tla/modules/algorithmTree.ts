@@ -74,7 +74,7 @@ export interface Process extends Scope {
   readonly fairness: number;
 }
 
-export interface Label extends Place {
+interface Label extends Place {
   readonly kind: 'LabeledStmt';
   readonly label: string;
 }
@@ -98,6 +98,7 @@ export interface Algorithm {
     /** An algorithm has either processes or a body. */
     readonly procs?: readonly Process[];
     readonly body?: readonly AlgorithmNode[];
+    readonly end: Place;
   };
   /** Whether the translation lacks the step that stutters after termination. */
   readonly omitsTermination: boolean;

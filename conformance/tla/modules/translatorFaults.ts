@@ -12,20 +12,21 @@ import {
   type AlgorithmNode,
   type Declaration,
   type Expression,
-  type Label,
   type Macro,
   type Place,
   type Procedure,
   type Process,
 } from './algorithmTree.ts';
-import { moduleNames } from './moduleNames.ts';
 import { withoutComments } from './specText.ts';
+import { createTokenizer } from './tokenizer.ts';
 
 export interface TranslatorFault {
   readonly place: Place;
   /** Continues "the PlusCal translator would". */
   readonly effect: string;
   readonly wayAround: string;
+  /** Such a fault matters only to a check of temporal properties. */
+  readonly isOfFairness?: true;
 }
 
 interface TranslatedAlgorithm extends Algorithm {
@@ -58,37 +59,73 @@ function reachedFrom(
 
 const calleesOf = (scope: Procedure | Process): string[] => callsIn(scope).map(({ to }) => to);
 
-function textOf({ line, col, end }: Macro, source: string): string {
+const tokenize = createTokenizer(/\w+|<<|>>|\S/);
+
+/** The arguments of each call of a macro in this text. Its declaration counts as a call. */
+function argumentLists(name: string, text: string): string[][] {
+  const tokens = [...tokenize(text)]
+    .filter(({ kind }) => kind !== 'comment')
+    .map((each) => each.text);
+  return tokens.flatMap((token, start) => {
+    if (token !== name || tokens[start + 1] !== '(') return [];
+    const args = [''];
+    let depth = 0;
+    for (const each of tokens.slice(start + 2)) {
+      depth += depthChange(each);
+      if (depth < 0) break;
+      if (depth === 0 && each === ',') args.push('');
+      else args[args.length - 1] += each;
+    }
+    return [args];
+  });
+}
+
+function depthChange(token: string): number {
+  if (['(', '[', '{', '<<'].includes(token)) return 1;
+  return [')', ']', '}', '>>'].includes(token) ? -1 : 0;
+}
+
+function textBetween(source: string, start: Place, end: Place): string {
   const lines = source
     .split(/\r\n|\r|\n/)
-    .slice(line - 1, end.line)
+    .slice(start.line - 1, end.line)
     .map(expandTabs);
   const upToEnd = lines.with(-1, lines.at(-1)!.slice(0, end.col - 1));
-  return withoutComments(upToEnd.join('\n').slice(col - 1), ' ');
+  return upToEnd.join('\n').slice(start.col - 1);
+}
+
+/** The names that the macros which this one calls, directly or not, take from their surroundings. */
+function freeNamesBelow(macro: Macro, algorithm: TranslatedAlgorithm): Set<string> {
+  const { macros } = algorithm.tree;
+  const text = textBetween(algorithm.source, macro, macro.end);
+  const names = macros
+    .slice(0, macros.indexOf(macro))
+    .filter(({ name }) => argumentLists(name, text).length > 0)
+    .flatMap((inner) => [
+      ...namesUsedIn(inner.body).difference(new Set(inner.params)),
+      ...freeNamesBelow(inner, algorithm),
+    ]);
+  return new Set(names);
 }
 
 /** #1224: a macro's parameters are substituted as text, also into the macros that it calls. */
-const capturedNames: Rule = function* ({ tree, source, translated }) {
-  for (const [index, macro] of tree.macros.entries()) {
+const capturedNames: Rule = function* (algorithm) {
+  const { tree, source } = algorithm;
+  for (const macro of tree.macros) {
     const { name, params, body } = macro;
-    const wayAround = (parameter: string): string =>
-      `Give the parameter ${parameter} of ${name} another name.`;
+    const calls = argumentLists(name, textBetween(source, macro, tree.end));
+    const replaced = params.filter((each, i) => calls.some((args) => args[i] !== each));
     for (const node of nodesIn(body)) {
-      if (node.kind !== 'With' || !params.includes(node.var)) continue;
+      if (node.kind !== 'With' || !replaced.includes(node.var)) continue;
       if (!namesUsedIn(node.Do).has(node.var)) continue;
       const effect = `replace the ${node.var} of the with on line ${node.line} by the argument of the macro ${name}`;
-      yield { place: macro, effect, wayAround: wayAround(node.var) };
+      const wayAround = `Give the parameter ${node.var} of ${name} another name.`;
+      yield { place: macro, effect, wayAround };
     }
-    for (const inner of tree.macros.slice(0, index)) {
-      if (!new RegExp(String.raw`\b${inner.name}\s*\(`).test(textOf(macro, source))) continue;
-      // A name that nothing declares can only mean the parameter.
-      const { defined, declared } = moduleNames(translated);
-      const free = namesUsedIn(inner.body).difference(new Set(inner.params));
-      for (const each of free.intersection(defined.union(declared))) {
-        if (!params.includes(each)) continue;
-        const effect = `replace ${each} in the macro ${inner.name} by the argument of the macro ${name}, which calls it`;
-        yield { place: macro, effect, wayAround: wayAround(each) };
-      }
+    for (const each of freeNamesBelow(macro, algorithm).intersection(new Set(replaced))) {
+      const effect = `replace ${each} by the argument of the macro ${name} also in the macros that ${name} calls`;
+      const wayAround = `Give the parameter ${each} of ${name} another name. If they need its value, pass that as an argument.`;
+      yield { place: macro, effect, wayAround };
     }
   }
 };
@@ -104,7 +141,7 @@ const lostFairness: Rule = function* (algorithm) {
       if (call === undefined) continue;
       const effect = `omit the fairness of ${call.to} for the process ${process.name}, because the call is in the macro ${macro.name}`;
       const wayAround = `Write the call of ${call.to} where ${macro.name} is used, and not in the macro.`;
-      yield { place: call, effect, wayAround };
+      yield { place: call, effect, wayAround, isOfFairness: true };
     }
   }
 };
@@ -117,7 +154,7 @@ const ignoredExclusion: Rule = function* ({ tree, fairnessOption, lastMinusLabel
     if (node.kind !== 'LabeledStmt' || !excluded.includes(node.label)) continue;
     const effect = `make the label ${node.label} fair despite its -, because the algorithm has no process`;
     const wayAround = 'Put the body into one fair process, and begin with --algorithm.';
-    yield { place: node, effect, wayAround };
+    yield { place: node, effect, wayAround, isOfFairness: true };
   }
 };
 
@@ -161,20 +198,18 @@ const ambiguousLocals: Rule = function* ({ tree }) {
   }
 };
 
-/** All but the last of several labels with one name are renamed, but not in the strings that name them. */
-const renamedLabels: Rule = function* ({ tree, source }) {
-  const written = source.replace(/BEGIN TRANSLATION[^]*END TRANSLATION/, '');
-  const code = withoutComments(written.replace(/\(\*[^*]*--(fair\s+)?algorithm/, ''), ' ');
-  const labels = nodesIn([tree.prcds, tree.procs]).filter(({ kind }) => kind === 'LabeledStmt');
-  for (const [name, [first, second]] of Map.groupBy(labels as Label[], ({ label }) => label)) {
+/** A label is renamed if something else has its name, but the strings that name it are not. */
+const renamedLabels: Rule = function* ({ tree, source, translated }) {
+  const outside = withoutComments(source.replace(/BEGIN TRANSLATION[^]*END TRANSLATION/, ''), ' ');
+  const words = new Set([...tokenize(outside)].map(({ text }) => text)).union(namesUsedIn(tree));
+  if (!words.has('pc')) return;
+  const renamings = /^\\\* Label (\w+) .*?at line (\d+) col (\d+) changed to (\w+)/gm;
+  for (const [, name, line, col, newName] of translated.matchAll(renamings)) {
     // A spec that has the new name was written with the renaming in mind.
-    if (second === undefined || code.includes(`"${name}_`)) continue;
-    const test = new RegExp(
-      String.raw`\bpc'?\[[^\]]*\]'?\s*(=|#|/=|\\(not)?in\s*\{[^}]*)\s*"${name}"`,
-    );
-    if (!test.test(code)) continue;
-    const effect = `rename this label, because line ${second.line} has the same, so that the spec's test of pc for "${name}" would miss it`;
-    yield { place: first!, effect, wayAround: 'Give each of these labels a name of its own.' };
+    if (!words.has(`"${name}"`) || words.has(`"${newName}"`)) continue;
+    const effect = `rename this label to ${newName}, since something else is called ${name}, so that a test of pc for "${name}" would miss it`;
+    const place = { line: Number(line), col: Number(col) };
+    yield { place, effect, wayAround: 'Give this label a name of its own.' };
   }
 };
 
@@ -205,8 +240,7 @@ const openConstruct = /^(IF|CASE|LET|CHOOSE|\\A|\\E|\\forall|\\exists)$/;
 function splittingOperator({ lines }: Expression): string | undefined {
   let depth = 0;
   for (const [index, token] of lines.flat().entries()) {
-    if (['(', '[', '{', '<<'].includes(token)) depth += 1;
-    if ([')', ']', '}', '>>'].includes(token)) depth -= 1;
+    depth += depthChange(token);
     if (depth > 0) continue;
     if (openConstruct.test(token)) return undefined;
     // The first token begins a bulleted list.
@@ -245,16 +279,17 @@ const missingParentheses: Rule = function* (algorithm) {
   }
 };
 
+/** Those of fairness are last, so that they hide no other. */
 const rules: readonly Rule[] = [
   capturedNames,
-  lostFairness,
-  ignoredExclusion,
   lostParameters,
   lostTermination,
   ambiguousLocals,
   renamedLabels,
   sharedChoices,
   missingParentheses,
+  lostFairness,
+  ignoredExclusion,
 ];
 
 export const findTranslatorFault = (algorithm: TranslatedAlgorithm): TranslatorFault | undefined =>

@@ -52,7 +52,7 @@ const option = [
   'OptionGetOrElse($option, $default) == VariantGetOrElse("Some", $option, $default)',
   'OptionToSeq($option) == IF IsSome($option) THEN <<$option.value>> ELSE <<>>',
   'OptionToSet($option) == VariantFilter("Some", {$option})',
-  tla`OptionGuess($set) == IF $set = {} THEN None ELSE Some(CHOOSE $any \in $set : TRUE)`,
+  'OptionGuess($set) == IF $set = {} THEN None ELSE Some(Guess($set))',
   'OptionFunApp($fn, $option) == OptionMap(LAMBDA $key : $fn[$key], $option)',
   tla`OptionPartialFun($fn, $undefined) ==
     [$key \in DOMAIN $fn \cup $undefined |-> IF $key \in $undefined THEN None ELSE Some($fn[$key])]`,

@@ -8,7 +8,10 @@ export const javaFailureAdvice =
   'Java or TLC failed; the spec may be correct. Run `bisim doctor`, or try another Java by setting JAVA_HOME.';
 
 const hintsByPattern: readonly (readonly [RegExp, string])[] = [
-  [/of module Apalache/, 'List the values instead, as in \\E x \\in S : …, with a finite set S.'],
+  [
+    /which only Apalache can consider/,
+    'List the values instead, as in \\E x \\in S : …, with a finite set S.',
+  ],
   [
     /Temporal formula is a tautology/,
     'Either the property is trivially true, or the number of fairness conditions overflowed a counter in TLC (tlaplus/tlaplus#742). Use fewer WF and SF conjuncts.',

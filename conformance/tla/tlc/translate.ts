@@ -1,6 +1,5 @@
 // Translates a PlusCal algorithm with pcal.trans in a temporary copy of the spec (the stage). An
-// error includes the translator's message and location. A translation that is known to be wrong is an
-// error too.
+// error includes the translator's message and location.
 
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +11,7 @@ import { translatorClass } from './launcher.ts';
 import { type Translation } from '../modules/algorithmMap.ts';
 import type { Algorithm } from '../modules/algorithmTree.ts';
 import { findTranslatorFault } from '../modules/translatorFaults.ts';
-import { mistranslationError, translationError } from './translatorErrors.ts';
+import { translationError } from './translatorErrors.ts';
 import { withWrittenPositions } from '../modules/unicode/conversion.ts';
 
 /** Translates the staged module `name` in place. Errors name the file `shownAs`. */
@@ -33,9 +32,8 @@ export async function translate(
   );
   const [report = '', tree = ''] = stdout.split(/^@algorithm\r?\n/m);
   const [messages = '', mapping = ''] = report.split(/^(?=line 0:)/m);
-  const file = options.shownAs ?? `${name}.tla`;
   if (exitCode !== 0 || !messages.includes('Translation completed'))
-    throw translationError(file, text, messages);
+    throw translationError(options.shownAs ?? `${name}.tla`, text, messages);
   // The padding keeps the columns that the mapping refers to.
   const translated = (await readFile(path, 'utf8')).replace(
     /"Failure of assertion at [^"]*"/g,
@@ -44,6 +42,5 @@ export async function translate(
   // The parser's own messages precede the tree.
   const algorithm = JSON.parse(tree.slice(tree.indexOf('{"tree"'))) as Algorithm;
   const fault = findTranslatorFault({ ...algorithm, source: text, translated });
-  if (fault !== undefined) throw mistranslationError(file, text, fault);
-  return { text: translated, mapping };
+  return { text: translated, mapping, fault };
 }

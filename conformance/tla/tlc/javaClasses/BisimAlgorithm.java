@@ -74,7 +74,8 @@ final class BisimAlgorithm {
       if (Modifier.isStatic(field.getModifiers())) continue;
       fields.add(quote(field.getName()) + ":" + write(field.get(node)));
     }
-    if (node instanceof AST.Macro) fields.add("\"end\":" + writePlace(node.getOrigin().getEnd()));
+    if (node instanceof AST.Macro || node instanceof AST.Uniprocess || node instanceof AST.Multiprocess)
+      fields.add("\"end\":" + writePlace(node.getOrigin().getEnd()));
     return fields.toString();
   }
 

@@ -28,7 +28,21 @@ const faults = [
       macro Reset() begin Set(n); end macro;
       macro Both(n) begin Reset(); end macro;
       begin a: Both(m); end algorithm;`,
-    effect: 'replace n in the macro Reset by the argument of the macro Both',
+    effect: 'replace n by the argument of the macro Both also in the macros',
+  },
+  {
+    shape: 'a parameter self, which an inner macro takes from its process',
+    algorithm: String.raw`--algorithm A { variables x = 0;
+      macro Mark() { x := self }
+      macro Visit(self) { Mark() }
+      process (p \in 1..2) { a: Visit(7) } }`,
+    effect: 'replace self by the argument of the macro Visit',
+  },
+  {
+    shape: 'a label that a procedure renames, in a set of labels',
+    algorithm: `**** --algorithm A { define { Busy == {"work"} IsBusy == pc \\in Busy }
+      procedure work() { w: return } { work: call work() } }`,
+    effect: 'rename this label to work_',
   },
   {
     shape: 'a procedure that a fair process reaches only through a macro',
@@ -91,11 +105,12 @@ const faults = [
 const harmless = String.raw`--algorithm A { variables s = {}, r = [g |-> 1], ok = TRUE \/ FALSE;
   macro Evict(g) { s := s \ {g, r.g, k} }
   macro Act(g, k) { Evict(g) }
+  macro Unused(k) { Evict(1) }
   macro Post() { call Send() }
   procedure Send() { m: return }
   procedure Count(n) { c: if (n > 0) { call Count(n - 1); return }; d: call Send(); return }
   fair process (p \in 1..2) variables x = N, y \in 1..x, z = FALSE; {
-    a: Act(self, 1); z := ok
+    a: Act(self, k); z := ok
        \/ TRUE;
     b: ok := IF z THEN TRUE
              ELSE ok /\ z;
@@ -105,11 +120,16 @@ const harmless = String.raw`--algorithm A { variables s = {}, r = [g |-> 1], ok 
 
 describe.skipIf(!hasJava)('the PlusCal translator', () => {
   it.each(faults)('is not trusted with $shape', async ({ algorithm, rest, effect }) => {
-    await expect(translate(algorithm, rest)).rejects.toThrow(effect);
+    const found = await translate(algorithm, rest).then(
+      ({ fault }) => fault?.effect,
+      (error: Error) => error.message,
+    );
+    expect(found).toContain(effect);
   });
 
   it('is trusted with similar algorithms that it gets right', async () => {
-    const { text } = await translate(harmless, 'Started == pc[1] # "b"');
+    const { text, fault } = await translate(harmless, 'Started == pc[1] # "b"');
+    expect(fault).toBeUndefined();
     expect(text).toContain('WF_vars(Send(self))');
   });
 });

@@ -14,7 +14,7 @@ Next == \E m \in {Variant("Number", 1), Variant("Text", "a"), None} :
           /\ seen' := seen \cup {m}
           /\ value' := ApaFoldSet(LAMBDA sum, n : sum + n, 0, VariantFilter("Number", seen'))
 Counted == value = 1 <=> Variant("Number", 1) \in seen
-Symbolic == value' = Guess({0, 1}) /\ UNCHANGED seen
+Symbolic == value' = OptionGuess({0, 1}) /\ UNCHANGED seen
 Unused == Gen(3)
 ASSUME SetAsFun({<<1, 2>>, <<3, 4>>})[3] = 4 /\ MkSeq(2, Double) = <<2, 4>> /\ MkSeq(0, Double) = <<>>
 ASSUME FunAsSeq([i \in 1..5 |-> i], 4, 2) = <<1, 2>> /\ FunAsSeq(<<7>>, 1, 3) = <<7>>
@@ -26,7 +26,7 @@ ASSUME VariantTag(None) = "None" /\ VariantGetUnsafe("None", None) = UNIT /\ IsN
 ASSUME OptionMap(Double, Some(2)) = Some(4) /\ OptionMap(Double, None) = None
 ASSUME OptionFlatMap(Some, Some(2)) = Some(2) /\ OptionCase(None, Double, LAMBDA u : 7) = 7
 ASSUME OptionGetOrElse(None, 1) = 1 /\ OptionToSeq(Some(1)) = <<1>> /\ OptionToSet(None) = {}
-ASSUME OptionGuess({}) = None /\ OptionGuess({1}) = Some(1) /\ OptionFunApp(<<5>>, Some(1)) = Some(5)
+ASSUME OptionGuess({}) = None /\ OptionFunApp(<<5>>, Some(1)) = Some(5)
 ASSUME OptionPartialFun(<<5>>, {2}) = <<Some(5), None>>`;
 
 async function check(cfg: string) {

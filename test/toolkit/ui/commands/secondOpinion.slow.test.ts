@@ -274,7 +274,7 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
   it('is not a violation if TLC takes an unfair behaviour for fair', { tags: 'full' }, async () => {
     expect(await check('SPECIFICATION Fair PROPERTY Leaves')).toMatchObject({
       exitCode: 4,
-      message: expect.stringContaining('TLC takes this behaviour for fair'),
+      message: expect.stringContaining('TLC finds a fair behaviour'),
     });
   });
 
