@@ -28,6 +28,8 @@ import { writtenModel } from '../../project/config/flagModel/store.ts';
 import { coverageOf } from '../histories/historyAccount.ts';
 import { relativeToCwd } from '../../base/io/portablePath.ts';
 import { saveTrace } from '../saved/saveTrace.ts';
+import type { TraceModel } from '../../project/config/traceModel.ts';
+import { originOf, traceModelOf } from '../../results/failureOrigin.ts';
 import { graphOf } from '../targets/target.ts';
 import { sharedNowMs } from './settings/timeBudget.ts';
 import { sum } from '../../base/collections/sum.ts';
@@ -123,8 +125,9 @@ function withCommand(
   // Only a file can repeat one failure of several.
   const folder = options.save ?? (continues ? cacheFolder('failures') : undefined);
   const trace = folder === undefined ? failure.trace : textToSave(failure, run, options);
+  const model = failure.schedule ? undefined : modelToSave(options.bound, settings);
   const savedPath =
-    folder && trace && saveTrace(folder, options.bound.binding.name, trace, extension);
+    folder && trace && saveTrace(folder, options.bound.binding.name, trace, extension, model);
   const flags = savedPath
     ? flagsToReplaySavedTrace(savedPath, settings, options)
     : flagsToRepeatRun(failure, run, options);
@@ -132,6 +135,14 @@ function withCommand(
   if (continues && (!savedPath || failure.schedule)) flags.push('--continue');
   const repeat = [...baseCommandWords(options.bound), ...flags].map(shellWord).join(' ');
   return { ...failure, repeat, ...(savedPath && { trace, saved: savedPath }) };
+}
+
+function modelToSave(
+  { binding, files }: BoundModel | BoundCode,
+  settings: ReplaySettings,
+): TraceModel | undefined {
+  const seed = capabilitiesOf(binding).isSeeded ? settings.seed : undefined;
+  return files && traceModelOf({ ...originOf(files), seed }, process.cwd());
 }
 
 /** An adapter has no waivers, and the replay of a trace does not know what else the model allows. */

@@ -1,16 +1,17 @@
 /**
  * The metadata that a saved trace carries about its failure, so that it can be replayed without the
- * graph. If the code did something that the model forbids, the trace ends before that call, and
+ * graph. If the code did something that the model forbids, a replay ends before that call, and
  * `probe` describes the call.
  */
 import { z } from 'zod';
 import { attempt } from '../../base/errors/attempt.ts';
-import { stateText } from '../../tla/graph/graph.ts';
-import { writeItf } from '../../tla/graph/traces/itf.ts';
+import { rowOf, stateText } from '../../tla/graph/graph.ts';
 import type { Trace } from '../../tla/graph/traces/simulation.ts';
+import type { NamedTrace } from '../../tla/graph/traces/traceFile.ts';
 import { rejectIfDamaged } from './checksum.ts';
 import { argumentTexts } from '../../tla/graph/labelText.ts';
-import type { Probe } from '../../tla/graph/traces/tracePaths.ts';
+import { savedTraceText } from './savedTrace.ts';
+import { tracePrefix, type Probe } from '../../tla/graph/traces/tracePaths.ts';
 import type { ReplayFailure } from '../../results/replay/failure.ts';
 import { setOrderSchema } from '../../results/schemas/schedule.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
@@ -30,6 +31,8 @@ const savedFailureSchema = z.strictObject({
   members: z.object({ constants: valueTextsSchema, steps: valueTextsSchema }).optional(),
   /** For each step, and then for the probe, the choice that running code was given. */
   choices: z.array(z.string().nullable()).optional(),
+  /** The number of leading states that the model allows, if the trace goes on beyond them. */
+  allowedStates: z.number().int().nonnegative().optional(),
   probe: z
     .object({
       label: z.object({ action: z.string(), args: z.array(z.string()) }),
@@ -59,8 +62,40 @@ export function serializeFailureTrace(
       allowed: probe.allowed.map((row) => stateText(trace, row)),
     },
   };
-  const facts = { description: `${kind}: ${summary}`, [metadataKey]: JSON.stringify(saved) };
-  return writeItf(trace, { parameterNames, facts });
+  const notes = { description: `${kind}: ${summary}`, [metadataKey]: JSON.stringify(saved) };
+  return savedTraceText({ trace, parameterNames, model: undefined, notes });
+}
+
+/**
+ * The steps of a saved trace that the code must take. Requiring those that the model forbids would
+ * pass the bug, and fail its repair.
+ */
+export function requiredSteps(
+  trace: NamedTrace,
+  failure: SavedFailureInfo | undefined,
+  file: string,
+): Trace {
+  const { allowedStates = trace.length, probe } = failure ?? {};
+  if (allowedStates < trace.length && (probe === undefined || allowedStates === 0)) {
+    const message = `${file}: the model does not allow state ${allowedStates + 1}, and no call of the code is known to lead there`;
+    throw new GraphError('bad-trace', message, 'Open it with bisim explore or bisim validate.');
+  }
+  return withoutStutters(tracePrefix(trace, allowedStates - 1), trace.facts['stutters']);
+}
+
+function withoutStutters(trace: Trace, stutters: string | undefined): Trace {
+  if (stutters === undefined) return trace;
+  const listed = new Set(stutters.split(',').map(Number));
+  const isStutter = (k: number): boolean =>
+    k > 0 && listed.has(k) && rowOf(trace, k).join() === rowOf(trace, k - 1).join();
+  const kept = Array.from({ length: trace.length }, (_, k) => k).filter((k) => !isStutter(k));
+  return {
+    variables: trace.variables,
+    values: trace.values,
+    length: kept.length,
+    states: Int32Array.from(kept.flatMap((k) => [...rowOf(trace, k)])),
+    labels: kept.slice(1).map((k) => trace.labels[k - 1]),
+  };
 }
 
 /**

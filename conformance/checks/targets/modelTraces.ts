@@ -35,6 +35,7 @@ import { decodeText } from '../../base/io/utf8.ts';
 import {
   parseSavedFailure,
   rejectDamagedTrace,
+  requiredSteps,
   type SavedFailureInfo,
 } from '../saved/savedFailure.ts';
 import { packTraces, type PackedTraces } from '../../tla/graph/traces/packedTraces.ts';
@@ -120,8 +121,9 @@ function readJsonTrace(text: string, file: string, options: TraceFilesOptions): 
   for (const text of argumentWarnings(trace, parameterNames))
     options.onWarning?.(`${file}: ${text}`);
   const savedFailure = parseSavedFailure(trace.facts, file);
-  if (savedFailure === undefined) return { trace };
-  return { trace: { ...trace, choices: savedFailure.choices }, savedFailure };
+  const required = requiredSteps(trace, savedFailure, file);
+  if (savedFailure === undefined) return { trace: required };
+  return { trace: { ...required, choices: savedFailure.choices }, savedFailure };
 }
 
 export interface ModelTraces {

@@ -19,7 +19,7 @@ import {
   type ModelFlags,
 } from '../../project/config/flagModel/modelFlags.ts';
 import { writtenModel } from '../../project/config/flagModel/store.ts';
-import { modelFlagsSchema } from '../../results/schemas/flagModel.ts';
+import { modelFlagsSchema } from '../../project/config/flagModel/modelFlagsSchema.ts';
 import { writtenModules } from '../../tla/modules/extendedCopy.ts';
 import { isLaunchPath } from '../../tla/tlc/cfgText.ts';
 

@@ -1,11 +1,12 @@
 /**
- * Finds the model that traces name in their metadata, as `simulate` and `check --save` write it.
+ * Finds the model that traces name in their metadata.
  *
  * Invariant: a trace may come from anywhere, so it only selects among the models of the current
  * project. The code that runs for a model is chosen by the user, or by that project's config.
  */
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, relative, resolve, sep } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
 import { nearestConfig } from '../../base/io/configNames.ts';
@@ -15,47 +16,81 @@ import { shellWord } from '../../base/text/shellWord.ts';
 import { isGzip, readDecompressed } from '../../base/io/gzip.ts';
 import { decodeText, NotUtf8Error, rejectUtf16 } from '../../base/io/utf8.ts';
 import { cfgStem } from '../../tla/tlc/cfgText.ts';
+import type { FlagModelRequest } from './flagModel/modelFlags.ts';
 import { projectModels } from './listedModels.ts';
 import { ModelChoiceError } from './modelNames.ts';
 import { projectRoot } from './specFiles.ts';
+import { flagsOf, traceModel, type TraceModel } from './traceModel.ts';
 
 const headBytes = 64 * 1024;
 
-const metadataSchema = z.object({
-  cfg: z.string(),
-  source: z.string().optional(),
-  modelFlags: z.string().optional(),
-});
-type Metadata = z.output<typeof metadataSchema>;
-
+const metadataSchema = z.record(z.string(), z.unknown());
 const headerSchema = z.union([
   z.object({ '#meta': metadataSchema }).transform((itf) => itf['#meta']),
   z.object({ format: z.string(), meta: metadataSchema }).transform(({ meta }) => meta),
 ]);
 
+/** A model of the project. Its paths are absolute. */
 export interface TracedModel {
   readonly cfg: string;
   /** Absent if the trace names no root module of the project. */
   readonly module: string | undefined;
+  readonly libraries: readonly string[];
+  readonly saved: TraceModel;
 }
 
 /** Tells a trace among a command's arguments from a spec, a binding or a model. */
 export const isTraceName = (word: string): boolean =>
   /\.(itf|json|jsonl|ndjson)(\.gz)?$/.test(word);
 
-/** Undefined unless all files name the same model of the project, and no flag has changed it. */
+/** Traces that were written in different folders have different paths for one model. */
+const identityOf = ({ cfg, flags, settings }: TraceModel): unknown => ({
+  cfg,
+  flags,
+  settings: { ...settings, libraries: undefined },
+});
+
+/** Undefined unless all files name the same model of the project. */
 export async function modelOfTraces(
   files: readonly string[],
   cwd: string,
 ): Promise<TracedModel | undefined> {
-  let first: TracedModel | undefined;
+  const saved = await savedModelOf(files, cwd);
+  return saved && ownModel(saved, cwd);
+}
+
+/**
+ * Undefined unless all files name the same model. Its `cfg` is absolute, and may lie outside the
+ * project, so it must only be compared with another.
+ */
+export async function savedModelOf(
+  files: readonly string[],
+  cwd: string,
+): Promise<TraceModel | undefined> {
+  let first: TraceModel | undefined;
   for (const file of files) {
-    const metadata = readMetadata(file, cwd);
-    const model = metadata && !metadata.modelFlags ? await ownModel(metadata, cwd) : undefined;
+    const written = readModel(file, cwd);
+    if (written === undefined) return undefined;
+    const own = await ownModel(written, cwd);
+    const cfg = own?.cfg ?? resolve(cwd, written.cfg);
+    const model = { ...written, cfg, spec: own?.module ?? written.spec };
     first ??= model;
-    if (model === undefined || model.cfg !== first?.cfg) return undefined;
+    if (!isDeepStrictEqual(identityOf(model), identityOf(first))) return undefined;
   }
   return first;
+}
+
+/**
+ * For a command that names its model. The traces' constants decide which steps exist, so they apply.
+ * Their other flags do not, because those would replace the properties that the user expects checked.
+ */
+export function withConstantsOf(
+  saved: TraceModel | undefined,
+  request: FlagModelRequest | undefined,
+): FlagModelRequest | undefined {
+  if (saved === undefined) return request;
+  const { constants: entries = [] } = flagsOf(saved);
+  return { ...request, savedConstants: { cfg: saved.cfg, entries } };
 }
 
 /** Like `modelOfTraces`, but says why there is none. `advice` says how to name the model. */
@@ -70,19 +105,24 @@ export async function requireModelOfTraces(
   for (const file of files) {
     if (!isFile(resolve(cwd, file)))
       throw new UsageError('no-file', `there is no trace: ${file}`, 'Correct the path.');
-    const metadata = readMetadata(file, cwd);
-    if (metadata === undefined)
+    const saved = readModel(file, cwd);
+    if (saved === undefined)
       throw refusal(`${file} does not name its model, and so needs a spec or binding`);
-    const { cfg, modelFlags } = metadata;
-    if (modelFlags) throw refusal(`${file} is of ${cfg} with the flags ${modelFlags}`);
-    if ((await ownModel(metadata, cwd)) === undefined)
-      throw refusal(`${file} names ${cfg}, which is not a model of this project`);
+    if ((await ownModel(saved, cwd)) === undefined)
+      throw refusal(`${file} names ${saved.cfg}, which is not a model of this project`);
   }
   throw refusal('the traces name different models, and a run has only one');
 }
 
+function readModel(file: string, cwd: string): TraceModel | undefined {
+  const texts = Object.entries(readMetadata(file, cwd) ?? {}).filter(
+    (entry): entry is [string, string] => typeof entry[1] === 'string',
+  );
+  return traceModel(Object.fromEntries(texts), file);
+}
+
 /** The reader of the trace reports whatever else than its encoding is wrong with the file. */
-function readMetadata(file: string, cwd: string): Metadata | undefined {
+function readMetadata(file: string, cwd: string): Record<string, unknown> | undefined {
   const path = resolve(cwd, file);
   if (!isFile(path)) return undefined;
   try {
@@ -99,20 +139,27 @@ function readMetadata(file: string, cwd: string): Metadata | undefined {
   }
 }
 
-async function ownModel({ cfg, source }: Metadata, cwd: string): Promise<TracedModel | undefined> {
-  const path = /\.(cfg|tla)$/.test(cfg) ? ownFile(cfg, cwd) : undefined;
-  if (path !== undefined)
-    return { cfg: path, module: source?.endsWith('.tla') ? ownFile(source, cwd) : undefined };
+async function ownModel(saved: TraceModel, cwd: string): Promise<TracedModel | undefined> {
+  const { cfg, spec, settings } = saved;
+  const ownFile = (name: string): string | undefined =>
+    isFile(resolve(cwd, name)) ? ownPath(name, cwd) : undefined;
+  const libraries = (settings.libraries ?? []).flatMap((each) => ownPath(each, cwd) ?? []);
+  const path = /\.(cfg|tla|launch)$/.test(cfg) ? ownFile(cfg) : undefined;
+  if (path !== undefined) {
+    const module = spec?.endsWith('.tla') ? ownFile(spec) : undefined;
+    return { cfg: path, module, libraries, saved };
+  }
   // The paths are relative to the folder in which the trace was written, which may be another.
-  return (await projectModels(cwd)).find(
-    ({ name, module }) => name === cfgStem(cfg) && basename(module) === basename(source ?? module),
+  const listed = (await projectModels(cwd)).find(
+    ({ name, module }) => name === cfgStem(cfg) && basename(module) === basename(spec ?? module),
   );
+  return listed && { cfg: listed.cfg, module: listed.module, libraries, saved };
 }
 
 /** Opening a file of another project, even of a nested one, would run that project's config. */
-function ownFile(name: string, cwd: string): string | undefined {
+function ownPath(name: string, cwd: string): string | undefined {
   const path = resolve(cwd, name);
-  if (!isFile(path)) return undefined;
+  if (!existsSync(path)) return undefined;
   const config = nearestConfig(cwd);
   const root = realpathSync(config === undefined ? projectRoot(cwd) : dirname(config));
   const isInside = realpathSync(path).startsWith(root.endsWith(sep) ? root : root + sep);

@@ -108,15 +108,21 @@ export function projectRoot(from: string): string {
 }
 
 export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
-  const { modelFlags = {} } = request;
   const found = await findSpec(request);
   const { module, cfg } = found;
+  const modelFlags = withSavedConstants(request.modelFlags ?? {}, cfg ?? module);
   const name = cfgStem(cfg ?? module);
   const isChanged =
     firstModelFlag(modelFlags) !== undefined || modelFlags.traceValues !== undefined;
   if (cfg !== undefined && !isLaunchPath(cfg) && !isChanged) return { ...found, cfg, name };
   const { buildFlagModel } = await import('./flagModel/buildFlagModel.ts');
   return { ...found, ...(await buildFlagModel(found, modelFlags)), name };
+}
+
+function withSavedConstants(request: FlagModelRequest, cfg: string): FlagModelRequest {
+  const { savedConstants, constants = [] } = request;
+  if (savedConstants?.cfg !== cfg) return request;
+  return { ...request, constants: [...savedConstants.entries, ...constants] };
 }
 
 /** Finds the root module and the cfg of a model, however the user has named it. */

@@ -16,7 +16,8 @@ import { specKindSchema } from './specKind.ts';
 import { symmetrySchema } from './symmetry.ts';
 import { exploreField } from './scenario.ts';
 import { count, location, values, type FieldsOf } from './fields.ts';
-import { flagModelFields, modelFlagsSchema } from './flagModel.ts';
+import { modelFlagsSchema } from '../../project/config/flagModel/modelFlagsSchema.ts';
+import { flagModelFields } from './flagModel.ts';
 import { historyCoverageSchema, illegalHistorySchema } from './historyCoverage.ts';
 
 const step = z.object({

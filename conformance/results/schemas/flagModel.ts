@@ -2,22 +2,14 @@
 import { z } from 'zod';
 import type {
   FlagModel,
-  ModelFlags,
   SavedFiles,
   IgnoredSetting,
   UnusedSettings,
 } from '../../project/config/flagModel/modelFlags.ts';
+import { modelFlagsSchema } from '../../project/config/flagModel/modelFlagsSchema.ts';
 import type { FieldsOf } from './fields.ts';
 
 const texts = z.array(z.string()).readonly();
-
-export const modelFlagsSchema = z.object({
-  constants: texts.optional(),
-  invariants: texts.optional(),
-  properties: texts.optional(),
-  constraints: texts.optional(),
-  withoutCfg: z.boolean().optional(),
-} satisfies FieldsOf<ModelFlags>);
 
 const savedFiles = z.object({
   module: z.string(),

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { scheduleReportSchema } from './schedule.ts';
 import { count, values } from './fields.ts';
-import { modelFlagsSchema } from './flagModel.ts';
+import { modelFlagsSchema } from '../../project/config/flagModel/modelFlagsSchema.ts';
 
 const identifier = z.string().regex(/^\w+$/);
 const path = z.string().regex(/^[^\0]{1,4096}$/);

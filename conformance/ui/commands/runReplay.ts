@@ -14,6 +14,8 @@ import {
   orWithModelOfTraces,
   otherModelNote,
   requireModelOfTraces,
+  savedModelOf,
+  withConstantsOf,
 } from '../../project/config/modelOfTraces.ts';
 import { findCode, type NamedCode } from '../../project/config/namedCode.ts';
 import { specFiles } from '../../project/config/specFiles.ts';
@@ -27,7 +29,8 @@ import { UsageError } from '../../base/errors/usageError.ts';
 import { relativeToCwd } from '../../base/io/portablePath.ts';
 import { replayEnding, replayText } from '../../report/replay/replayText.ts';
 import { causesFirst, groupByCause } from '../../results/replay/causes.ts';
-import { firstModelFlag } from '../../project/config/flagModel/modelFlags.ts';
+import { firstModelFlag, overSavedFlags } from '../../project/config/flagModel/modelFlags.ts';
+import { flagsOf } from '../../project/config/traceModel.ts';
 import { replayBoundModel } from '../../checks/code/replayBinding.ts';
 import { originOf, type FailureOrigin } from '../../results/failureOrigin.ts';
 import type { CommandEnvironment } from './command.ts';
@@ -58,26 +61,32 @@ export async function runReplay(
 
 async function replayOne(
   word: string | undefined,
-  flags: ReplayFlags,
+  given: ReplayFlags,
   context: CommandEnvironment,
 ): Promise<Outcome> {
-  const { config, trace: traces = [], exec } = flags;
+  const { config, trace: traces = [] } = given;
   const { cwd } = context;
-  if (flags.saveTest !== undefined) checkTestFileName(flags.saveTest);
-  if (word === undefined) {
-    const advice = 'Name a binding or a model: bisim replay BINDING, or bisim replay MODEL.';
-    if (config === undefined && traces.length === 0)
-      throw new UsageError('no-binding', 'there is nothing to replay', advice);
-    if (config !== undefined) return replayNamed(config, undefined, flags, context);
-    const { cfg, module } = await requireModelOfTraces(traces, cwd, advice);
-    return exec !== undefined && module !== undefined
-      ? replayNamed(module, cfg, flags, context)
-      : replayNamed(relative(cwd, cfg), undefined, flags, context);
-  }
-  if (config !== undefined) return replayNamed(word, config, flags, context);
-  return orWithModelOfTraces({ word, traces, cwd }, (name, cfg) =>
-    replayNamed(name, cfg, flags, context),
-  );
+  if (given.saveTest !== undefined) checkTestFileName(given.saveTest);
+  const saved = await savedModelOf(traces, cwd);
+  const flags = { ...given, seed: given.seed ?? saved?.settings.seed ?? 1 };
+  const modelFlags = withConstantsOf(saved, context.modelFlags);
+  const run = (name: string, cfg: string | undefined): Promise<Outcome> =>
+    replayNamed(name, cfg, flags, { ...context, modelFlags });
+  if (word === undefined)
+    return config === undefined ? replayAlone(flags, context) : run(config, undefined);
+  return config === undefined ? orWithModelOfTraces({ word, traces, cwd }, run) : run(word, config);
+}
+
+/** Replays traces on the code that the project binds to the model which they name. */
+async function replayAlone(flags: ReplayFlags, context: CommandEnvironment): Promise<Outcome> {
+  const { trace: traces = [], exec } = flags;
+  const advice = 'Name a binding or a model: bisim replay BINDING, or bisim replay MODEL.';
+  if (traces.length === 0) throw new UsageError('no-binding', 'there is nothing to replay', advice);
+  const { cfg, module, saved } = await requireModelOfTraces(traces, context.cwd, advice);
+  const flagged = { ...context, modelFlags: overSavedFlags(flagsOf(saved), context.modelFlags) };
+  return exec !== undefined && module !== undefined
+    ? replayNamed(module, cfg, flags, flagged)
+    : replayNamed(relative(context.cwd, cfg), undefined, flags, flagged);
 }
 
 async function replayNamed(

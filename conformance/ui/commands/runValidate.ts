@@ -15,6 +15,8 @@ import {
   orWithModelOfTraces,
   otherModelNote,
   requireModelOfTraces,
+  savedModelOf,
+  withConstantsOf,
 } from '../../project/config/modelOfTraces.ts';
 import { findCode, withCode, type NamedCode } from '../../project/config/namedCode.ts';
 import { orWithConstantsOfTraces } from '../../checks/validate/constantsOfTraces.ts';
@@ -53,7 +55,11 @@ import { negativeControlProblems } from '../../checks/validate/verdict.ts';
 import { isError, type Problem } from '../../results/problem.ts';
 import { counterexampleOf } from '../../report/views/problemView.ts';
 import { notesOtherThanGaps } from '../../project/recording/remarks.ts';
-import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
+import {
+  overSavedFlags,
+  type FlagModelRequest,
+} from '../../project/config/flagModel/modelFlags.ts';
+import { flagsOf } from '../../project/config/traceModel.ts';
 import { writtenCfg } from '../../project/config/flagModel/store.ts';
 import { withLibraries, writtenModule } from '../../tla/modules/extendedCopy.ts';
 
@@ -74,23 +80,36 @@ export async function runValidate(
   context: Context,
 ): Promise<Outcome> {
   const { cwd } = context;
-  const run = (name: string, traces: readonly string[], config?: string): Promise<Outcome> =>
+  const traces = isTraceName(word) ? [word, ...files] : files;
+  const { config, ...others } = flags;
+  if (isTraceName(word) && config === undefined) return validateAlone(traces, flags, context);
+  const modelFlags = withConstantsOf(await savedModelOf(traces, cwd), context.modelFlags);
+  const run = (name: string, cfg: string | undefined): Promise<Outcome> =>
     validateWithConstants(
       name,
       traces,
-      { ...flags, ...(config !== undefined && { config }) },
-      context,
+      { ...others, ...(cfg !== undefined && { config: cfg }) },
+      { ...context, modelFlags },
     );
-  if (isTraceName(word)) {
-    const traces = [word, ...files];
-    const { config, ...others } = flags;
-    if (config !== undefined) return validateWithConstants(config, traces, others, context);
-    const advice = 'Name the spec, binding or model first: bisim validate SPEC TRACE.';
-    const { cfg, module } = await requireModelOfTraces(traces, cwd, advice);
-    return module === undefined ? run(cfg, traces) : run(module, traces, cfg);
-  }
-  if (flags.config !== undefined) return run(word, files);
-  return orWithModelOfTraces({ word, traces: files, cwd }, (name, cfg) => run(name, files, cfg));
+  if (config === undefined) return orWithModelOfTraces({ word, traces, cwd }, run);
+  return isTraceName(word) ? run(config, undefined) : run(word, config);
+}
+
+/** Validates traces against the model that they name. */
+async function validateAlone(
+  traces: readonly string[],
+  flags: Flags,
+  context: Context,
+): Promise<Outcome> {
+  const advice = 'Name the spec, binding or model first: bisim validate SPEC TRACE.';
+  const { cfg, module, libraries, saved } = await requireModelOfTraces(traces, context.cwd, advice);
+  const library = [...(flags.library ?? []), ...libraries];
+  return validateWithConstants(
+    module ?? cfg,
+    traces,
+    { ...flags, library, ...(module !== undefined && { config: cfg }) },
+    { ...context, modelFlags: overSavedFlags(flagsOf(saved), context.modelFlags) },
+  );
 }
 
 function validateWithConstants(

@@ -36,6 +36,10 @@ export interface FlagModelRequest extends ModelFlags {
   readonly jar?: string | undefined;
   /** Literal values from the command's traces, by name. They serve the constants that the model lacks. */
   readonly traceValues?: Readonly<Record<string, string>> | undefined;
+  /** The constants with which the command's traces were saved. They apply if the model has this cfg. */
+  readonly savedConstants?:
+    | { readonly cfg: string; readonly entries: readonly string[] }
+    | undefined;
   /** Whether the command will translate the PlusCal algorithms. */
   readonly translates?: boolean | undefined;
   /** Set for a spec of rules, which has no behaviour: the constants that the command sets itself. */

@@ -6,14 +6,13 @@ import { machine } from '../../../base/limits/machine.ts';
 import type { FullCheckOptions } from '../../../checks/modelCheck/checkTypes.ts';
 import { distributedSearch } from '../../../checks/modelCheck/distributedSearch.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
-import { writeItf } from '../../../tla/graph/traces/itf.ts';
-import { writeNdjsonTrace } from '../../../tla/graph/traces/ndjsonTrace.ts';
+import { savedTraceText } from '../../../checks/saved/savedTrace.ts';
 import { readConfiguredChecker } from '../../../project/config/projectSettings.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { translatePlusCal, type TranslatedSpec } from '../../../project/config/translatePlusCal.ts';
 import { formatInteger, formatSeconds } from '../../../base/text/quantities.ts';
-import { originOf } from '../../../results/failureOrigin.ts';
+import { originOf, traceModelOf } from '../../../results/failureOrigin.ts';
 import type { Outcome, ReportCase } from '../../../report/outcomes/outcome.ts';
 import type { ProgressSink } from '../../../report/text/progress.ts';
 import type { ReportPage } from '../../../report/views/reportPage.ts';
@@ -373,7 +372,7 @@ async function saveCounterexamples(
   for (const each of checks) {
     const { run, result } = each;
     const files =
-      result.search.verdict === 'violation' ? await writeTraces(each, folder) : undefined;
+      result.search.verdict === 'violation' ? await writeTraces(each, folder, cwd) : undefined;
     const saved = files?.map((path) => relative(cwd, path)) ?? [];
     const unsavedNote =
       'no counterexample was saved: it is incomplete, or has a value that a trace file cannot represent';
@@ -384,7 +383,18 @@ async function saveCounterexamples(
   return updated;
 }
 
-async function writeTraces({ result, run }: CompletedCheck, folder: string): Promise<string[]> {
+async function writeTraces(
+  { result, run, failures }: CompletedCheck,
+  folder: string,
+  cwd: string,
+): Promise<string[]> {
+  const origin = {
+    spec: resolve(cwd, run.spec),
+    cfg: resolve(cwd, run.cfg),
+    flags: run.modelFlags,
+    libraries: failures[0]?.origin?.libraries,
+  };
+  const model = traceModelOf(origin, cwd);
   const { search, parameterNames } = result;
   const violations: Pick<SearchResult, 'kind' | 'property' | 'message' | 'trace' | 'lasso'>[] = [
     search,
@@ -398,17 +408,10 @@ async function writeTraces({ result, run }: CompletedCheck, folder: string): Pro
     const cfg = cfgStem(run.cfg);
     const name = `${cfg}-${property ?? kind}`.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
     const description = `${property ?? kind}: ${quoting(message).summary}`;
-    const metadata = {
-      source: run.spec,
-      cfg: run.cfg,
-      description,
-      ...(run.modelFlags && { modelFlags: JSON.stringify(run.modelFlags) }),
-    };
-    const { loop } = trace;
-    const options = { parameterNames, facts: metadata, ...(loop === undefined ? {} : { loop }) };
+    const saved = { trace, parameterNames, model, notes: { description } };
     for (const [extension, text] of [
-      ['.itf.json', writeItf(trace, options)],
-      ['.ndjson', writeNdjsonTrace(trace, options)],
+      ['.itf.json', savedTraceText(saved)],
+      ['.ndjson', savedTraceText(saved, 'ndjson')],
     ] as const) {
       const path = join(folder, `${name}${extension}`);
       await writeAtomically(path, text);

@@ -6,13 +6,12 @@ import { dirname, join, relative, resolve } from 'node:path';
 import type { ModelResult } from '../../../checks/modelCheck/checkTypes.ts';
 import { ensureOutputFolder } from '../../../checks/modelCheck/outFolder.ts';
 import { rowOf, stateText } from '../../../tla/graph/graph.ts';
-import { writeItf } from '../../../tla/graph/traces/itf.ts';
-import { writeNdjsonTrace } from '../../../tla/graph/traces/ndjsonTrace.ts';
+import { savedTraceText } from '../../../checks/saved/savedTrace.ts';
 import type { Trace } from '../../../tla/graph/traces/simulation.ts';
 import { readGapPolicy } from '../../../project/config/readGapPolicy.ts';
 import type { SpecFiles } from '../../../project/config/specFiles.ts';
 import { counted } from '../../../base/text/quantities.ts';
-import { originOf } from '../../../results/failureOrigin.ts';
+import { originOf, traceModelOf } from '../../../results/failureOrigin.ts';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
 import { printedText } from '../../../report/text/tlcOutputText.ts';
 import type { ReportPage } from '../../../report/views/reportPage.ts';
@@ -37,7 +36,7 @@ import type { Problem } from '../../../results/problem.ts';
 import { modelWarningText } from '../../../results/model/modelWarning.ts';
 import { problemText } from '../../../report/text/problemText.ts';
 import { counterexampleOf } from '../../../report/views/problemView.ts';
-import { writtenCfg, writtenModel } from '../../../project/config/flagModel/store.ts';
+import { writtenCfg } from '../../../project/config/flagModel/store.ts';
 import { writtenModule } from '../../../tla/modules/extendedCopy.ts';
 
 export async function runSimulate(
@@ -64,7 +63,7 @@ export async function runSimulate(
 
 async function writeTraceFiles(
   result: ModelResult,
-  { module, cfg, name }: SpecFiles,
+  files: SpecFiles,
   { out, seed }: SimulateFlags,
   cwd: string,
 ): Promise<string[]> {
@@ -72,21 +71,14 @@ async function writeTraceFiles(
   const folder = resolve(cwd, out);
   await ensureOutputFolder(folder);
   const digits = String(result.traces.length).length;
-  const model = writtenModel(cfg);
-  const metadata = {
-    source: relative(cwd, writtenModule(module)),
-    cfg: relative(cwd, model.cfg),
-    seed: `${seed}`,
-    ...(model.flags && { modelFlags: JSON.stringify(model.flags) }),
-  };
+  const { parameterNames } = result;
+  const model = traceModelOf(originOf(files), cwd);
+  const notes = { seed: `${seed}` };
   const written: string[] = [];
   for (const [index, trace] of result.traces.entries()) {
     const number = String(index + 1).padStart(digits, '0');
-    const path = join(folder, `${name}-${seed}-${number}.itf.json`);
-    await writeAtomically(
-      path,
-      writeItf(trace, { facts: metadata, parameterNames: result.parameterNames }),
-    );
+    const path = join(folder, `${files.name}-${seed}-${number}.itf.json`);
+    await writeAtomically(path, savedTraceText({ trace, parameterNames, model, notes }));
     written.push(relative(cwd, path));
   }
   return written;
@@ -123,7 +115,9 @@ function buildOutcome(
   const failureText = failures.map((each) => `${problemText(each)}\n`).join('');
   const saved = written.length > 0 ? `written: ${flags.out}\n` : '';
   const passed = `sampled ${counted(report.behaviours, 'distinct behaviour')} of ${report.cfg} (${counted(traces.length, 'trace')}, ${counted(report.states, 'distinct state')}, seed ${flags.seed}); no code was run`;
-  const toLines = (trace: Trace): string => writeNdjsonTrace(trace, { parameterNames });
+  const model = traceModelOf(originOf(files), cwd);
+  const toLines = (trace: Trace): string =>
+    savedTraceText({ trace, parameterNames, model, notes: {} }, 'ndjson');
   return {
     exitCode,
     report,

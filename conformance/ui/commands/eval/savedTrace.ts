@@ -1,9 +1,12 @@
 /** Reads the file of `eval --trace`: a trace, or the first failure of a result. */
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { readDecompressed } from '../../../base/io/gzip.ts';
 import { decodeText } from '../../../base/io/utf8.ts';
+import type { ModelFlags } from '../../../project/config/flagModel/modelFlags.ts';
 import { requireFile } from '../../../project/config/specFiles.ts';
+import { flagsOf, traceModel } from '../../../project/config/traceModel.ts';
 import { constantsOf } from '../../../project/recording/stateRecording.ts';
 import { traceToBehaviourView } from '../../../report/views/behaviourView.ts';
 import { readItf } from '../../../tla/graph/traces/itf.ts';
@@ -13,7 +16,6 @@ import type { StateText } from '../../../tla/value/stepText.ts';
 import { canonicalText } from '../../../tla/value/table.ts';
 import { readResultFile } from '../../explore/results/readResultFile.ts';
 import { unpackSteps } from '../../explore/results/savedSteps.ts';
-import { traceModel, type TraceModel } from '../../explore/results/traceModel.ts';
 
 export interface TraceStates {
   readonly steps: readonly { readonly state?: StateText | undefined }[];
@@ -33,7 +35,9 @@ interface ModelNames {
   readonly modelValues: ReadonlySet<string>;
 }
 
-export interface SavedTrace extends TraceModel {
+export interface SavedTrace {
+  readonly cfg?: string | undefined;
+  readonly flags?: ModelFlags | undefined;
   /** A trace file may write model values as strings, and constants as variables. */
   readonly read: (names: ModelNames) => TraceContents;
 }
@@ -49,11 +53,19 @@ function contentsOf(trace: NamedTrace, file: string, declared: readonly string[]
   };
 }
 
+/** The cfg that a trace names counts only if it is still there. */
+function modelOf({ facts }: NamedTrace, file: string, cwd: string): Omit<SavedTrace, 'read'> {
+  const model = traceModel(facts, file);
+  if (model === undefined) return {};
+  const cfg = resolve(cwd, model.cfg);
+  return { cfg: existsSync(cfg) ? cfg : undefined, flags: flagsOf(model) };
+}
+
 export function readSavedTrace(file: string, cwd: string): SavedTrace {
   const advice = 'Save one with bisim check --save DIR.';
   const path = requireFile(resolve(cwd, file), 'trace', advice);
   const fromText = (read: typeof readItf, text: string): SavedTrace => ({
-    ...traceModel(read(text, { file }), file, cwd),
+    ...modelOf(read(text, { file }), file, cwd),
     read: (names) => contentsOf(read(text, { file, ...names }), file, names.constants),
   });
   if (/\.(ndjson|jsonl)(\.gz)?$/.test(file))

@@ -131,6 +131,7 @@ async function writePage(out: string, options: SessionOptions): Promise<CommandO
   const {
     loaded: loadedModel,
     title,
+    savedAs,
     binding,
     code,
     close,
@@ -145,6 +146,7 @@ async function writePage(out: string, options: SessionOptions): Promise<CommandO
     await offlinePage({
       loaded: loadedModel,
       title,
+      savedAs,
       scenarios,
       ...(binding && !isRecording && { binding: target.path }),
     }),

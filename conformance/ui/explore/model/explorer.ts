@@ -40,6 +40,7 @@ import {
   missingPart,
   type MatchedStep,
 } from './matchPath.ts';
+import type { TraceModel } from '../../../project/config/traceModel.ts';
 import { pathItf } from './pathItf.ts';
 import { Presenter } from './presenter.ts';
 import { ExplorerSearch } from './search.ts';
@@ -56,6 +57,8 @@ export interface ExplorerOptions {
   readonly precompiled?: readonly Compiled[];
   readonly code?: CodeUnderTest | undefined;
   readonly scenarios?: readonly Scenario[] | undefined;
+  /** What a saved path says about its model. Absent if no path will be saved. */
+  readonly savedAs?: TraceModel | undefined;
   /** The limit on the states of one search. Default: a million. */
   readonly statesMax?: number;
 }
@@ -82,6 +85,8 @@ export class Explorer implements ExplorerApi {
   readonly #timedOutProperties = new Set<string>();
   /** The last nodes of saved failures that only their schedules reproduce, and their unobserved variables. */
   readonly #scheduleEnds = new WeakMap<TreeNode, readonly string[]>();
+  /** How the imported paths that are infinite continue, by their last nodes. */
+  readonly #lassos = new Map<NodeId, ExplorerPath['lasso']>();
   #search: { readonly request: string; readonly run: ExplorerSearch } | undefined;
 
   constructor(private readonly options: ExplorerOptions) {
@@ -296,14 +301,22 @@ export class Explorer implements ExplorerApi {
   }
 
   itf(node: NodeId): string {
-    const { title, code } = this.options;
-    const { variables } = this.#model.data;
-    return pathItf(this.#tree.pathTo(node), {
-      variables,
-      title,
+    const path = this.#tree.pathTo(node);
+    if (path.some((each) => this.#scheduleEnds.has(each)))
+      throw new Error(
+        'A trace cannot hold the schedule of this failure. Save up to an earlier step, or use bisim replay --save.',
+      );
+    return pathItf(path, {
+      variables: this.#model.data.variables,
+      title: this.options.title,
+      model: this.options.savedAs,
       allowed: this.#allowedSteps,
-      hasCode: code !== undefined,
+      lasso: this.#lassos.get(node),
     });
+  }
+
+  endsInLoop(node: NodeId): boolean {
+    return this.#lassos.has(node);
   }
 
   /** Checks the path to `node` against the spec alone, without the code. */
@@ -355,7 +368,7 @@ export class Explorer implements ExplorerApi {
     return code?.state !== undefined && !code.error && !code.note && !differences;
   }
 
-  #import({ steps, schedule }: ImportedPath): TreeNode[] {
+  #import({ steps, schedule, lasso }: ImportedPath): TreeNode[] {
     const patterns = steps.map((step, i) => {
       const { value, error } = tryEvaluate(() => patternOf(this.#presenter, step));
       if (value === undefined) throw new Error(`Cannot read state ${i + 1} of the path: ${error}`);
@@ -374,6 +387,7 @@ export class Explorer implements ExplorerApi {
       (_, i) => race && race.state[i] === undefined,
     );
     if (schedule !== undefined) this.#scheduleEnds.set(nodes.at(-1)!, unobserved);
+    if (lasso !== undefined) this.#lassos.set(nodes.at(-1)!.id, lasso);
     return nodes;
   }
 

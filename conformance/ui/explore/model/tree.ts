@@ -28,6 +28,11 @@ export class TreeNode implements PathNode {
     this.#presenter = presenter;
   }
 
+  /** Why the spec does not allow the step. A first state with a label need not be an initial state. */
+  get rejection(): string | undefined {
+    return this.label && !this.parent ? undefined : this.step.problem;
+  }
+
   get action(): string | undefined {
     return this.step.action;
   }

@@ -17,6 +17,7 @@ import type { OfflineData } from './pageContent.ts';
 export interface OfflineOptions {
   readonly loaded: LoadedModel;
   readonly title: string;
+  readonly savedAs?: OfflineData['savedAs'];
   /**
    * The absolute path of the binding to run alongside the model. It must be pure, with immutable
    * states.
@@ -28,6 +29,7 @@ export interface OfflineOptions {
 export async function offlinePage({
   loaded,
   title,
+  savedAs,
   binding,
   scenarios = [],
 }: OfflineOptions): Promise<string> {
@@ -39,6 +41,7 @@ export async function offlinePage({
   const units = uncompiledWatches.length === 0 ? [] : [await compile(uncompiledWatches)];
   const offline: OfflineData = {
     title,
+    savedAs,
     sources,
     watches,
     signature,

@@ -9,7 +9,7 @@ import type { ExplorerOptions } from '../model/explorer.ts';
  */
 export interface OfflineData extends Pick<
   ExplorerOptions,
-  'title' | 'sources' | 'watches' | 'scenarios'
+  'title' | 'savedAs' | 'sources' | 'watches' | 'scenarios'
 > {
   readonly model: ModelData;
   readonly expressions: readonly UnitData[];

@@ -20,6 +20,8 @@ import { BindingProcess } from '../code/bindingProcess.ts';
 import type { BindingInfo } from '../code/hostProtocol.ts';
 import type { CodeUnderTest, ModelSignature } from '../model/codeUnderTest.ts';
 import { type LoadedModel, loadExplorerModel } from '../model/loadModel.ts';
+import type { TraceModel } from '../../../project/config/traceModel.ts';
+import { originOf, traceModelOf } from '../../../results/failureOrigin.ts';
 import type { Target } from '../results/target.ts';
 import { writtenModel } from '../../../project/config/flagModel/store.ts';
 import { writtenModules } from '../../../tla/modules/extendedCopy.ts';
@@ -45,6 +47,7 @@ export interface OpenModel {
   readonly target: Target;
   readonly files: SpecFiles;
   readonly loaded: LoadedModel;
+  readonly savedAs: TraceModel;
   readonly code: CodeUnderTest | undefined;
   readonly binding: BindingInfo | undefined;
   /** Stops the processes that run the code. */
@@ -77,7 +80,8 @@ export async function openModel(
       ...(watches.length > 0 && { watches }),
     });
     const code = await bind?.(loaded.signature);
-    return { title: files.name, target, files, loaded, code, binding, close };
+    const savedAs = traceModelOf({ ...target, ...originOf(files) }, options.cwd);
+    return { title: files.name, target, files, loaded, savedAs, code, binding, close };
   } catch (error) {
     await close();
     throw error;

@@ -5,6 +5,7 @@ import { lstatSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { projectRoot } from '../../../project/config/specFiles.ts';
 import { writeNewFile } from '../../../base/io/writeNewFile.ts';
+import { withChecksum } from '../../../checks/saved/checksum.ts';
 import type { ExplorerApi, NodeId } from '../api.ts';
 import {
   bindingReference,
@@ -48,7 +49,7 @@ export async function savePath(
   const path = projectPath(file, { cwd, root: projectRoot(cwd) });
   writeNewFile(
     path,
-    format === 'itf' ? explorer.itf(node) : await generateTest(node, path, context),
+    format === 'itf' ? withChecksum(explorer.itf(node)) : await generateTest(node, path, context),
   );
   return { file: relative(realpathSync(cwd), path) };
 }
@@ -62,6 +63,8 @@ async function generateTest(
   path: string,
   { explorer, model, cwd }: SaveContext,
 ): Promise<string> {
+  if (explorer.endsInLoop(node))
+    throw new Error('A test of a finite path cannot detect a liveness failure. Use bisim check.');
   const { target, files, binding, title } = model;
   const { exec, seed, constants, invariants } = target;
   const { allowed: allowedStateCount, violations } = explorer.verdict(node);

@@ -62,8 +62,6 @@ async function closeRevision({ model, reruns, stopReruns }: Revision): Promise<v
 export class Session implements ExplorerApi {
   #current!: Revision;
   #scenario: Scenario | undefined;
-  /** The last node of the open scenario, if the scenario ends in an infinite loop (a lasso). */
-  #lassoEnd: NodeId | undefined;
   #loadError: string | undefined;
   /** The tail of a promise chain that runs the loads one at a time. */
   #loadQueue: Promise<unknown> = Promise.resolve();
@@ -114,9 +112,7 @@ export class Session implements ExplorerApi {
       if (!haveSameModel(scenario, this.#scenario))
         await this.#replaceRevision(scenario, new WatchedFiles());
       this.#scenario = scenario;
-      const path = this.#publicPath(await this.#current.explorer.importPath(scenario));
-      this.#lassoEnd = path.lasso === undefined ? undefined : path.steps.at(-1)?.node;
-      return path;
+      return this.#publicPath(await this.#current.explorer.importPath(scenario));
     });
   }
 
@@ -176,10 +172,8 @@ export class Session implements ExplorerApi {
     });
   }
 
-  async save(request: Request<'save'>): ReturnType<ExplorerApi['save']> {
+  save(request: Request<'save'>): ReturnType<ExplorerApi['save']> {
     const { cwd } = this.options;
-    if (request.format === 'vitest' && request.node === this.#lassoEnd)
-      throw new Error('A test of a finite path cannot detect a liveness failure. Use bisim check.');
     return this.#withRevision(({ explorer, model }) =>
       savePath({ ...request, node: this.#localId(request.node) }, { explorer, model, cwd }),
     );
@@ -225,6 +219,7 @@ export class Session implements ExplorerApi {
       ...model.loaded,
       title: model.title,
       code: model.code,
+      savedAs: model.savedAs,
       scenarios,
     });
     const [reruns, stopReruns] = [new Map<number, Promise<Rerun>>(), new AbortController()];

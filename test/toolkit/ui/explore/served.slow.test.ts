@@ -157,7 +157,7 @@ Next == Terminating \\/ Toss \\/ Show \\/ \\E n \\in {1, 2} : Win(n)
     const end = await walk(api, 'Toss 2', 'Show', 'Terminating');
     expect((await api.view(end)).code).toEqual({ state: { shown: '2' } });
     await api.save({ ...end, format: 'itf', file: 'end.itf.json' });
-    expect(JSON.parse(readProjectFile(project, 'end.itf.json'))).toHaveProperty('states.length', 3);
+    expect(JSON.parse(readProjectFile(project, 'end.itf.json'))).toHaveProperty('states.length', 4);
     for (const action of ['Show', 'Win']) {
       const step = await walk(api, 'Toss 1', action);
       expect(step.problem).toBeUndefined();
