@@ -25,7 +25,8 @@ import { blankComments } from '../../conformance/tla/modules/specText.ts';
 import { withDefinitions } from '../../conformance/tla/modules/withDefinitions.ts';
 import { ModuleText } from '../../conformance/tla/spec/mistakes/moduleText.ts';
 import { moduleTokens } from '../../conformance/tla/tlc/stringOrder/moduleTokens.ts';
-import { highlightLines, sourceLines } from '../../conformance/ui/explore/page/sourceText.ts';
+import { highlightLines } from '../../conformance/ui/explore/page/sourceText.ts';
+import { sourceLines } from '../../conformance/ui/explore/spanText.ts';
 import { randomFrom, type Random } from './checks/linearize/generator.ts';
 import * as inputs from './parserFuzzInputs.ts';
 

@@ -4,7 +4,6 @@
  */
 import type { Cfg } from '../../tla/spec/cfg.ts';
 import { readSpecBehaviour, type SpecBehaviour } from '../../tla/spec/declarations.ts';
-import { annotateMessagesRead } from '../../tla/spec/messagesRead.ts';
 import type { ParameterNames } from '../../tla/spec/parameterNames.ts';
 import { SpecError } from '../../tla/spec/specError.ts';
 import {
@@ -61,8 +60,7 @@ export async function addStepArguments<Result extends Counterexamples>(
         shouldLabel ? { ...each, trace: await labelTraceSteps(each.trace, spec, source) } : each,
       );
     }
-    const trace = await annotateMessagesRead(labelled.trace ?? [], spec, source);
-    return { tlc: { ...labelled, trace, further }, parameterNames };
+    return { tlc: { ...labelled, further }, parameterNames };
   } catch (error) {
     if (error instanceof SpecError) return { tlc };
     throw error;

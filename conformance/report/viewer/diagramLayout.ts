@@ -5,7 +5,7 @@
 import type { ScheduleReport } from '../../results/schemas/schedule.ts';
 import type { StepView } from '../views/reportPage.ts';
 
-export type TraceStep = Omit<StepView, 'state'> & { readonly problem?: string | undefined };
+export type TraceStep = Omit<StepView, 'state'>;
 
 export interface DiagramLayout {
   /** An event of all lanes has no `lane`. Its `kind` is a schedule's, or `initial` or `step`. */

@@ -68,6 +68,10 @@ function Divergence({ model, parts }: NonNullable<StepView['apart']>): VNode {
   );
 }
 
+/** Fits the longest name, so that none breaks unless it is very long. In pixels. */
+const nameWidth = (names: readonly string[]): number =>
+  Math.min(Math.max(8, ...names.map(({ length }) => length)), 22) * 7 + 16;
+
 /** Lists the variables that differ from the code first, then the changed ones, then the rest. */
 function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps): VNode {
   const names = Object.keys({ ...step.state, ...code });
@@ -116,7 +120,7 @@ function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps)
   return (
     <>
       {visibleNames.length > 0 && (
-        <table class="variables">
+        <table class="variables" style={`--name-width:${nameWidth(names)}px`}>
           {code ? headings('Variable', 'Model', 'Code') : headings('Variable', 'Value')}
           <tbody>
             {[

@@ -15,14 +15,13 @@ const stepsByVerticalKey: Readonly<Record<string, number>> = {
   PageDown: 20,
 };
 
-/** False for keys that belong to the browser, a text field or a dialog. */
-export function isShortcut({ altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
-  return (
-    !altKey &&
-    !ctrlKey &&
-    !metaKey &&
-    !(target as Element).closest('input:not([type=checkbox]), select, dialog')
-  );
+/** False for keys that belong to the browser, a text field, a menu or a dialog. */
+export function isShortcut({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
+  const element = target as Element;
+  if (altKey || ctrlKey || metaKey || element.closest('input:not([type=checkbox]), dialog'))
+    return false;
+  // A menu keeps the focus after a choice. Up and Down suffice to make another.
+  return key === 'ArrowLeft' || key === 'ArrowRight' || !element.closest('select');
 }
 
 export function moveByKey(event: KeyboardEvent, onMove: (distance: number) => void): void {

@@ -19,6 +19,8 @@ button,summary{cursor:pointer}
 button:hover{background:var(--raised)}
 button:disabled,button[aria-disabled=true]{opacity:.45;cursor:default}
 button[aria-pressed=true]{background:var(--accent-soft);border-color:var(--accent);color:var(--accent)}
+.lines{white-space:pre-wrap}
+pre.quotation{width:0;min-width:100%;margin:.2rem 0;white-space:pre;overflow-x:auto}
 .muted{color:var(--muted);font-weight:400}
 .badge{display:inline-block;border-radius:99px;padding:.05rem .55rem;font:550 .8rem/1.55 var(--sans);white-space:nowrap;color:var(--muted);background:var(--raised)}
 .good{color:var(--good);background:var(--good-soft)}

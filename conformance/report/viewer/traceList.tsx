@@ -5,6 +5,7 @@ import { truncateText } from './markup.ts';
 import type { BehaviourView } from '../views/reportPage.ts';
 import { Diagram, rowHeight, type RowRange } from './diagram.tsx';
 import { traceLayout, type TraceStep } from './diagramLayout.ts';
+import { faultOf, StepMark } from './stepMark.tsx';
 
 /**
  * The range of rendered rows moves by whole blocks of this many rows, so that most scroll events
@@ -12,6 +13,10 @@ import { traceLayout, type TraceStep } from './diagramLayout.ts';
  */
 const blockRows = 8;
 const lassoWidth = 14;
+const characterWidth = 7;
+const cellPadding = 18;
+const titleLengthMax = 10;
+const cellLengthMax = 32;
 
 const laneWidth = (name: string): number => Math.min(96, Math.max(30, 7 * name.length + 6));
 
@@ -61,11 +66,22 @@ export function StepTitle({
   );
 }
 
-function cell(column: TraceColumn, step: number): VNode {
+/** Fits the title and the values in these rows, unless they are long. In pixels. */
+function columnWidth(column: TraceColumn, { from, to }: RowRange): number {
+  const lengths = Array.from({ length: to - from }, (_, i) => column.cell(from + i)?.length ?? 0);
+  const length = Math.max(Math.min(column.title.length, titleLengthMax), ...lengths);
+  return Math.min(length, cellLengthMax) * characterWidth + cellPadding;
+}
+
+function cell(column: TraceColumn, step: number, width: number): VNode {
   const text = column.cell(step);
   const truncated = truncateText(text ?? '', 500);
   return (
-    <code class={text === column.cell(step - 1) ? 'cell muted' : 'cell'} title={truncated}>
+    <code
+      class={text === column.cell(step - 1) ? 'cell muted' : 'cell'}
+      style={`width:${width}px`}
+      title={truncated}
+    >
       {truncated}
     </code>
   );
@@ -74,6 +90,7 @@ function cell(column: TraceColumn, step: number): VNode {
 export function TraceList(props: TraceListProps): VNode {
   const { id, steps, lasso, current, onSelect, columns = [], onRange } = props;
   const layout = useMemo(() => traceLayout(steps), [steps]);
+  const fault = useMemo(() => faultOf(steps), [steps]);
   const scroller = useRef<HTMLDivElement>(null);
   const [block, setBlock] = useState(0);
   const [visibleRowCount, setVisibleRowCount] = useState(
@@ -104,7 +121,8 @@ export function TraceList(props: TraceListProps): VNode {
   useEffect(() => onRange?.({ from, to }), [from, to]);
 
   const indent = layout.lanes.reduce((sum, name) => sum + laneWidth(name), lassoWidth);
-  // A step fails if it has a `problem`, or if code and model diverge there (`apart`).
+  const widths = columns.map((column) => columnWidth(column, { from, to }));
+  const columnsWidth = widths.reduce((sum, width) => sum + width, 0);
   const row = (step: TraceStep, index: number): VNode => (
     <div
       key={index}
@@ -115,13 +133,9 @@ export function TraceList(props: TraceListProps): VNode {
       aria-setsize={steps.length}
     >
       <StepTitle step={step} index={index} />
-      {(step.problem ?? step.apart) !== undefined && (
-        <span class="badge bad" title={step.problem}>
-          fails
-        </span>
-      )}
+      <StepMark step={step} isAtFault={index === fault} />
       <span class="changed">{index > 0 && columns.length === 0 && step.changed.join(', ')}</span>
-      {columns.map((column) => cell(column, index))}
+      {columns.map((column, i) => cell(column, index, widths[i]!))}
     </div>
   );
   return (
@@ -136,7 +150,7 @@ export function TraceList(props: TraceListProps): VNode {
       onScroll={measure}
     >
       <div
-        style={`--indent:${indent}px;--columns:${columns.length};height:${(steps.length + 1) * rowHeight}px`}
+        style={`--indent:${indent}px;--cells:${columnsWidth}px;height:${(steps.length + 1) * rowHeight}px`}
       >
         <div class="lanes" aria-hidden="true">
           {layout.lanes.map((name) => (
@@ -145,8 +159,8 @@ export function TraceList(props: TraceListProps): VNode {
             </span>
           ))}
           <div>Step ↓</div>
-          {columns.map(({ title }) => (
-            <code class="cell" title={title}>
+          {columns.map(({ title }, i) => (
+            <code class="cell" style={`width:${widths[i]}px`} title={title}>
               {title}
             </code>
           ))}

@@ -3,7 +3,7 @@ import { diagramStyle, rowHeight } from './diagram.tsx';
 
 const list = `
 .run{overflow:auto;overflow-anchor:none;outline-offset:-2px;isolation:isolate}
-.run>div{min-width:calc(var(--indent) + 170px + var(--columns)*84px)}
+.run>div{min-width:calc(var(--indent) + 170px + var(--cells))}
 .lanes,.rows>div{display:flex;align-items:center;height:${rowHeight}px;white-space:nowrap}
 .lanes{position:sticky;top:0;z-index:1;background:var(--paper);border-bottom:1px solid var(--line);color:var(--muted);font:11px var(--mono)}
 .lanes span{flex:none;text-align:center}
@@ -14,13 +14,13 @@ const list = `
 .rows>div:hover{background:var(--raised)}
 .rows>[aria-selected=true],.rows>[aria-selected=true]:hover{background:var(--accent-soft);box-shadow:inset 2px 0 var(--accent)}
 .spacetime{--x:0px;--y:${rowHeight / 2}px;--line-opacity:.25;position:absolute;top:0;display:grid;grid-auto-rows:${rowHeight}px;width:var(--indent);overflow:hidden;isolation:isolate}
-.rows .badge{margin-left:6px;font-size:11px}
+.rows .badge{flex:none;margin-left:6px;font-size:11px}
 .number{flex:none;min-width:2ch;margin-right:8px;text-align:right;color:var(--muted);font:11px var(--mono)}
 .action{font-size:12px;font-weight:600}
 .args{margin-left:2px;color:var(--muted);font:11.5px var(--mono)}
 .changed:empty{padding:0}
 .changed{flex:1 1 0;padding:0 8px;text-align:right;color:var(--muted);font-size:11.5px}
-.cell{flex:none;width:84px;padding:0 8px;border-left:1px solid var(--line);font:11.5px/${rowHeight}px var(--mono);height:100%;white-space:nowrap}
+.cell{flex:none;padding:0 8px;border-left:1px solid var(--line);font:11.5px/${rowHeight}px var(--mono);height:100%;white-space:nowrap}
 .rows .cell:not(.muted){font-weight:700}
 `;
 
@@ -28,6 +28,7 @@ const detail = `
 .detail{overflow-wrap:anywhere}
 .detail p{margin:0;padding:3px 10px}
 .detail .step-title{padding-block:7px}
+.step-problems,.false-guard,.false-constraints{margin:0;padding:6px 10px;white-space:pre-wrap;overflow-wrap:break-word}
 .message{display:flex;align-items:baseline}
 .message>span{flex:none;width:62px}
 .detail table{width:100%;table-layout:fixed;border-collapse:collapse}
@@ -35,6 +36,7 @@ const detail = `
 .detail td{border-left:1px solid var(--line)}
 .detail thead th{color:var(--muted);font-size:11.5px;font-weight:500}
 .detail thead th:first-child{width:108px}
+.detail .variables thead th:first-child{width:var(--name-width)}
 .detail tbody th{padding-right:2px;font:11.5px/1.55 var(--mono);color:var(--muted)}
 .detail .divider td{border-left:0;background:var(--raised);color:var(--muted);font-size:11.5px}
 .detail .updated th{color:var(--ink);font-weight:700;box-shadow:inset 2px 0 var(--good)}

@@ -7,6 +7,7 @@ import { useState } from 'preact/hooks';
 import { useStored } from './useStored.ts';
 import type { BehaviourView, StepView } from '../views/reportPage.ts';
 import { StepDetail } from './stepDetail.tsx';
+import { StepProblems } from './stepMark.tsx';
 import { moveByKey, Stepper } from './stepper.tsx';
 import { TraceList } from './traceList.tsx';
 import { Change } from './value.tsx';
@@ -24,6 +25,7 @@ function detail(steps: readonly StepView[], index: number, filter: Filter): VNod
   return (
     step && (
       <>
+        <StepProblems step={step} />
         <StepDetail step={step} index={index} before={steps[index - 1]?.state} filter={filter} />
         {step.changes?.map((change) => (
           <Change change={change} />

@@ -31,10 +31,9 @@ export function toBehaviourView(
   options: BehaviourViewOptions = {},
 ): BehaviourView {
   const { trace = [] } = failure;
-  const steps = trace.map(({ state, reads, handler, ...call }) => ({
+  const steps = trace.map(({ state, handler, ...call }) => ({
     ...(handler ?? namedCall(call, options)),
     state,
-    ...(reads === undefined ? {} : { reads }),
   }));
   // A cfg's ALIAS replaces the printed state, and a handler the action. The explorer needs the
   // model's own variables, and the actions that a binding implements.

@@ -7,6 +7,7 @@ import type { EntryTable } from './entryTables.ts';
 import type { LogRejection, QuotedConjunct } from '../../tla/value/conjunct.ts';
 import type { PartDifference } from '../../tla/value/rowDifference.ts';
 import type { GivenStep, StepText } from '../../tla/value/stepText.ts';
+import type { Span } from '../../tla/spec/syntax.ts';
 import type { Status } from '../../results/status.ts';
 import type { FuzzReport } from '../../results/schemas/fuzzReport.ts';
 import type { ProofReport } from '../../results/schemas/proveReport.ts';
@@ -117,7 +118,32 @@ export interface CoverageRow {
   readonly reached: number;
 }
 
-export interface StepView extends StepText {
+/** What the spec says about a step. The explorer works it out, for its own page and for the report. */
+export interface StepAccount {
+  /**
+   * The acting process, if an argument or `pc` identifies it. It selects the step's column in the
+   * space-time diagram.
+   */
+  readonly process?: string | undefined;
+  /** Messages that this step added to the network, and those on which it acted. */
+  readonly sent?: readonly string[] | undefined;
+  readonly received?: readonly string[] | undefined;
+  /** Such as a violated invariant, a difference from the code, or rejection by the spec. */
+  readonly problem?: string | undefined;
+  /** Whether `problem` says only that something could not be evaluated. */
+  readonly isUndecided?: boolean | undefined;
+  /** The guards because of which the spec forbids the step. */
+  readonly falseGuards?: readonly QuotedGuard[] | undefined;
+  /** The constraints of the cfg that are false at this step. A check goes no further. */
+  readonly falseConstraints?: readonly string[] | undefined;
+}
+
+export interface QuotedGuard {
+  readonly text: string;
+  readonly span: Span;
+}
+
+export interface StepView extends StepText, StepAccount {
   /** The number to show, if it is not the position from 1. The events of a cluster follow a step 0. */
   readonly number?: number;
   /** Describes a first state that need not be an initial state. */
@@ -134,14 +160,6 @@ export interface StepView extends StepText {
     readonly model: string;
     readonly parts: readonly PartDifference[];
   };
-  /**
-   * The acting process, if an argument or `pc` identifies it. It selects the step's column in the
-   * space-time diagram.
-   */
-  readonly process?: string;
-  /** Messages that this step added to, or took from, the network. */
-  readonly sent?: readonly string[];
-  readonly received?: readonly string[];
 }
 
 /**

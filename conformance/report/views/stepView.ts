@@ -16,8 +16,6 @@ import type { ChangeView, StepView } from './reportPage.ts';
 /** A step from TLC, a trace or a replay. Values are TLA+ text. */
 interface PlainStep extends Partial<StepText> {
   readonly state: StateText;
-  /** Messages that the step reads without removing them from the network. */
-  readonly reads?: readonly string[];
 }
 
 export function toStepViews(steps: readonly PlainStep[]): StepView[] {
@@ -93,7 +91,7 @@ export function toStepView(
   parser: ValueTextParser,
   processIdKind: ProcessIdKind | undefined,
 ): StepView {
-  const { action, args = [], state, reads = [] } = step;
+  const { action, args = [], state } = step;
   const parts = before === undefined ? [] : differences(before.state, state, parser);
   const hasChanged = (name: string): boolean => parts.some((part) => part.variable === name);
   const changed = Object.keys(state).filter((name) => before === undefined || hasChanged(name));
@@ -106,8 +104,7 @@ export function toStepView(
     .map((arg) => arg.value);
   const { sent, consumed } =
     before === undefined ? noTraffic : messageTraffic(before.state, state, parser);
-  const readMessages = reads.map((text) => parser.canonical({ text })['text'] ?? text);
-  const received = [...new Set([...consumed, ...readMessages, ...messageArguments])];
+  const received = [...new Set([...consumed, ...messageArguments])];
   return {
     ...(action === undefined ? {} : { action }),
     args,

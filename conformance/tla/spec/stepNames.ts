@@ -83,7 +83,7 @@ function withArguments(step: TlcTraceStep, candidates: readonly ActionCall[]): T
  * Runs a TLC query over the given states. `definitions` may use `BisimStates`, the variable
  * `stepIndexVariable` and the disjuncts of Next.
  */
-export function queryStates(
+function queryStates(
   { states, modelValues: models }: FormattedStates,
   definitions: readonly string[],
   { disjuncts }: SpecBehaviour,
@@ -142,7 +142,7 @@ const labelOf = ({ action, label = action }: Disjunct): string => label;
  * A formula that prints every combination of arguments with which the disjunct is true of the state
  * pair. The formula itself is always true.
  */
-export function printMatchesFormula(disjunct: Disjunct, index: number): string {
+function printMatchesFormula(disjunct: Disjunct, index: number): string {
   const { binders, args } = disjunct;
   const quantifiers = binders.map(({ text }) => `\\A ${text} :\n`).join('');
   const prints = [

@@ -55,8 +55,6 @@ export interface TlcTraceStep {
   readonly args?: readonly string[];
   /** The message handler within `action` that took the step, with all its arguments. */
   readonly handler?: { readonly action: string; readonly args: readonly NamedArgument[] };
-  /** The messages that the step needs but does not consume, if they were computed. */
-  readonly reads?: readonly string[];
   readonly location?: TlcLocation;
   /** Each variable's value as TLA+ text. */
   readonly state: Readonly<Record<string, string>>;

@@ -192,7 +192,10 @@ async function runCommand(
     if (ownsProcess && isFinalPass) await pendingTimers(signal);
     const uncaught = await strayErrors.take();
     if (uncaught !== undefined && outcome.exitCode !== exitCodes.violation) throw uncaught;
-    const explorable = await addExploreCommands(outcome);
+    const drawn = reporters.some(({ kind }) => kind === 'html')
+      ? await addAccounts(outcome, signal, flags)
+      : outcome;
+    const explorable = await addExploreCommands(drawn);
     process.exitCode = await printOutcome(explorable, reporters, sinks(), { ...flags, isWatching });
     if (outcome.keepRunning === undefined) return;
     await outcome.keepRunning();
@@ -207,6 +210,16 @@ async function runCommand(
     strayErrors.stop();
     if (ownsProcess) endProcess(strayError, watcherLink?.output ?? process.stderr);
   }
+}
+
+async function addAccounts(outcome: Outcome, signal: AbortSignal, flags: object): Promise<Outcome> {
+  if (outcome.page === undefined || signal.aborted) return outcome;
+  const { withAccounts } = await import('../explore/results/reportAccounts.ts');
+  const { jar }: { readonly jar?: string } = flags;
+  return {
+    ...outcome,
+    page: await withAccounts(outcome.page, { cwd: process.cwd(), signal, jar }),
+  };
 }
 
 async function addExploreCommands(outcome: Outcome): Promise<Outcome> {

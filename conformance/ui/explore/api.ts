@@ -61,11 +61,6 @@ export interface Overview {
 export interface PathStep extends Omit<StepView, 'state' | 'changes' | 'apart'> {
   readonly node: NodeId;
   readonly key: StepKey;
-  /**
-   * A problem at this step, such as a violated invariant, a difference from the code, or rejection
-   * by the spec.
-   */
-  readonly problem?: string | undefined;
   /** Whether `problem` includes an error of the code. */
   readonly hasCodeError?: boolean;
   /** Whether a saved failure ends at this step. */

@@ -2,6 +2,7 @@
 // needed.
 
 import { addIfNew } from '../../../base/collections/addIfNew.ts';
+import type { Span } from '../../../tla/spec/syntax.ts';
 import type { ActionStatus, FalseGuard } from '../api.ts';
 import type { Call, CandidateCall } from './codeUnderTest.ts';
 import { Trail, type State, type Model, type ExplorerStep } from './model.ts';
@@ -78,6 +79,19 @@ export function surveyAction(
     isPartial:
       error !== undefined || Math.max(successorCount, trail.attempts.length) >= surveyedMax,
   };
+}
+
+/** The guards that disable the call in this state. None if it is enabled, or is no action of the spec. */
+export function falseGuardsOf(model: Model, presenter: Presenter, from: State, call: Call): Span[] {
+  const action = model.actions.find(({ name }) => name === call.action);
+  if (action === undefined) return [];
+  const { status, calls } = surveyAction(model, presenter, from, action);
+  const fitsCall = ({ args }: Pick<Call, 'args'>): boolean =>
+    args.every(({ name, value }) =>
+      call.args.every((given) => given.name !== name || given.value === value),
+    );
+  if (calls.some((each) => each.isEnabled && fitsCall(each))) return [];
+  return [...new Set(status.falseGuards.filter(fitsCall).map(({ span }) => span))];
 }
 
 /** Returns a note that names the actions whose calls were not all tried on the code. */

@@ -17,6 +17,7 @@ import {
   type Successor,
 } from '../api.ts';
 import {
+  falseGuardsOf,
   initialStatus,
   successorPage,
   surveyAction,
@@ -41,6 +42,9 @@ import {
   type MatchedStep,
 } from './matchPath.ts';
 import type { TraceModel } from '../../../project/config/traceModel.ts';
+import type { StepAccount } from '../../../report/views/reportPage.ts';
+import { guardText, sourceLines } from '../spanText.ts';
+import { neededMessages } from './neededMessages.ts';
 import { pathItf } from './pathItf.ts';
 import { Presenter } from './presenter.ts';
 import { ExplorerSearch } from './search.ts';
@@ -176,12 +180,12 @@ export class Explorer implements ExplorerApi {
     const comparison = this.#scheduleEnds.has(node)
       ? undefined
       : await this.#comparison?.compareAt(node);
+    const state = comparison?.modelState ?? step.state;
+    const stepView = this.#presenter.step(parent?.step.state, { ...step, state });
     const view = {
       step: {
-        ...this.#presenter.step(parent?.step.state, {
-          ...step,
-          state: comparison?.modelState ?? step.state,
-        }),
+        ...stepView,
+        received: this.#received(node, stepView),
         ...(label !== undefined && { label }),
         ...(comparison?.differences && { apart: comparison.differences }),
       },
@@ -245,9 +249,10 @@ export class Explorer implements ExplorerApi {
         return { error: 'this state was not fully observed' };
       if (expression.isAction && !node.parent) return { error: 'no step leads to the first state' };
       if (performance.now() > deadline) return { error: limitMessage };
-      return tryEvaluate(() =>
+      const { value, error } = tryEvaluate(() =>
         this.#presenter.text(expression.value(node.parent?.step.state, node.step.state)),
       );
+      return error === undefined ? { value } : { error: `cannot evaluate: ${error}` };
     });
   }
 
@@ -473,13 +478,39 @@ export class Explorer implements ExplorerApi {
       : unreproducedNote;
   }
 
-  async #describeProblems(node: TreeNode): Promise<Pick<PathStep, 'problem' | 'hasCodeError'>> {
+  /** A step that neither picks nor removes a message may still need some. */
+  #received(node: TreeNode, { received }: StepAccount): StepAccount['received'] {
+    if (received !== undefined) return received;
+    const { value: needed = [] } = tryEvaluate(() => neededMessages(this.#model, node));
+    return needed.length === 0 ? undefined : needed.map((each) => this.#presenter.text(each));
+  }
+
+  #falseGuards({ parent, step, action, args }: TreeNode): PathStep['falseGuards'] {
+    if (parent === undefined || action === undefined || step.problem === undefined)
+      return undefined;
+    const spans = falseGuardsOf(this.#model, this.#presenter, parent.step.state, { action, args });
+    const guards = spans.map((span) => {
+      const lines = sourceLines(this.options.sources[span.module] ?? '');
+      return { span, text: guardText(lines, span) };
+    });
+    return guards.length === 0 ? undefined : guards;
+  }
+
+  #falseConstraints({ parent, step }: TreeNode): PathStep['falseConstraints'] {
+    const { value: names = [] } = tryEvaluate(() =>
+      this.#model.falseConstraints(parent?.step.state, step.state).map(({ name }) => name),
+    );
+    return names.length === 0 ? undefined : [...new Set(names)];
+  }
+
+  async #describeProblems(
+    node: TreeNode,
+  ): Promise<Pick<PathStep, 'problem' | 'isUndecided' | 'hasCodeError'>> {
     if (this.#scheduleEnds.has(node))
       return { problem: joinProblems([node.importedProblem, scheduleNote]) };
     const { code, diagnosis, differences } = (await this.#comparison?.compareAt(node)) ?? {};
-    // A first state with a label is not meant to be an initial state, so it is not reported for
-    // violating Init. A diagnosis of the code says the same as the step's problem, more exactly.
-    const rejection = (node.label && !node.parent) || diagnosis ? undefined : node.step.problem;
+    // A diagnosis of the code says the same as the rejection, more exactly.
+    const rejection = diagnosis ? undefined : node.rejection;
     const properties = this.#evaluateProperties(node);
     const isViolated = properties.some(
       ({ result }) => 'value' in result && result.value === 'FALSE',
@@ -500,15 +531,25 @@ export class Explorer implements ExplorerApi {
       diagnosis,
       differences && `The code differs from the model at ${differences.firstPath}.`,
     ]);
-    return { problem, ...(code?.error && { hasCodeError: true }) };
+    const isRejected = rejection !== undefined && !node.step.isUndecided;
+    const isCertain = isRejected || isViolated || failsAgain || differences || node.importedProblem;
+    return {
+      problem,
+      ...(problem !== undefined && !isCertain && { isUndecided: true }),
+      ...(code?.error && { hasCodeError: true }),
+    };
   }
 
   async #toPathSteps(nodes: readonly TreeNode[]): Promise<PathStep[]> {
     const steps: PathStep[] = [];
     for (const node of nodes) {
       const { id, key, label, parent, step } = node;
+      const summary = this.#presenter.summary(parent?.step.state, step);
       steps.push({
-        ...this.#presenter.summary(parent?.step.state, step),
+        ...summary,
+        received: this.#received(node, summary),
+        falseGuards: this.#falseGuards(node),
+        falseConstraints: this.#falseConstraints(node),
         ...(label !== undefined && { label }),
         node: id,
         key,

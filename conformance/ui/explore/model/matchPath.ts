@@ -30,6 +30,8 @@ export interface MatchedStep extends ExplorerStep {
    */
   readonly isOutsideSpec?: boolean;
   readonly problem?: string | undefined;
+  /** Whether a limit or an error leaves open if the spec produces it. */
+  readonly isUndecided?: boolean;
 }
 
 interface Matches {
@@ -158,11 +160,14 @@ function rejectedStep(
   pattern: Pattern,
   incompleteReason: string | undefined,
 ): MatchedStep {
-  const undecided =
-    incompleteReason && `Cannot decide whether the spec allows this step: ${incompleteReason}.`;
+  const outside = (base: PartialState, step: Pattern, problem: string): MatchedStep => {
+    if (incompleteReason === undefined) return stepOutsideSpec(base, step, problem);
+    const doubt = `Cannot decide whether the spec allows this step: ${incompleteReason}.`;
+    return { ...stepOutsideSpec(base, step, doubt), isUndecided: true };
+  };
   if (from !== undefined) {
     const named = { ...pattern, action: pattern.action ?? 'Next' };
-    return stepOutsideSpec(from, named, undecided ?? 'The spec does not allow this step.');
+    return outside(from, named, 'The spec does not allow this step.');
   }
   const base = pattern.state.includes(undefined)
     ? matchingSteps(model, undefined, { args: [], state: [] }).steps[0]?.state
@@ -171,11 +176,7 @@ function rejectedStep(
     throw new Error(
       'the first state omits variables, and the spec has no initial state to supply them',
     );
-  return stepOutsideSpec(
-    base,
-    { args: [], state: pattern.state },
-    undecided ?? 'This is not an initial state.',
-  );
+  return outside(base, { args: [], state: pattern.state }, 'This is not an initial state.');
 }
 
 /**

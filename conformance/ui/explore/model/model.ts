@@ -9,6 +9,7 @@ import {
   probeValues,
   spend,
   truth,
+  Unassigned,
   type ProbeLabels,
   type Value,
 } from '../../../tla/engine/entry/values.ts';
@@ -67,6 +68,15 @@ export interface ModelData extends UnitData {
    */
   readonly restriction: Span | undefined;
   readonly checksDeadlock: boolean;
+  /** What `bisim check` says if a formula leaves a variable without a value, where the text shows why. */
+  readonly unassigned: readonly Omission[];
+}
+
+export interface Omission {
+  /** The name of an action, or `init`, or `step` for any action. */
+  readonly formula: string;
+  readonly variable: string;
+  readonly text: string;
 }
 
 export interface NamedValue {
@@ -246,6 +256,14 @@ export class Model {
     return previous === undefined ? this.data.initialProperties : this.data.actionProperties;
   }
 
+  /** The constraints of the cfg that are false of a step, or of a first state. */
+  falseConstraints(previous: State | undefined, state: State): CompiledFormula[] {
+    const { constraints, actionConstraints } = this.data;
+    return [...constraints, ...(previous ? actionConstraints : [])].filter(
+      (formula) => !this.holds(formula, previous, state),
+    );
+  }
+
   /** Visits the successors of `from`, or the initial states. Returns false if it was stopped. */
   eachState(from: State | undefined, visit: Visitor<State>): boolean {
     return this.#run(from === undefined ? 'init' : 'step', from ?? [], [], visit);
@@ -282,7 +300,19 @@ export class Model {
       return true;
     } catch (error) {
       if (error === stopSignal) return false;
+      if (error instanceof Unassigned) this.#explainUnassigned(error, entry);
       throw error;
     }
+  }
+
+  /** The engine knows a variable only by its number. */
+  #explainUnassigned(error: Unassigned, entry: string): void {
+    if (error.problem?.kind !== 'unassigned') return;
+    const { variables, disjuncts, unassigned } = this.data;
+    const variable = variables[error.problem.variable]!;
+    const formula = disjuncts.find((each) => each.entry === entry)?.name ?? entry;
+    const known = unassigned.find((each) => each.formula === formula && each.variable === variable);
+    const name = entry === 'init' ? variable : `${variable}'`;
+    error.message = known?.text ?? `${name} is read before it has a value, or is never given one`;
   }
 }

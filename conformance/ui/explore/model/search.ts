@@ -44,6 +44,8 @@ export class ExplorerSearch {
   readonly #parents: number[] = [];
   /** Why some reachable states were not examined. */
   readonly #incompleteReasons = new Set<string>();
+  /** The constraints that are false at the start. Applying them would leave nothing to search. */
+  #liftedConstraints: readonly CompiledFormula[] = [];
   readonly #generator = this.#run();
   /** The state being expanded, and the successor being checked. */
   #current = noState;
@@ -82,6 +84,7 @@ export class ExplorerSearch {
     if (start !== undefined) {
       this.#add(start);
       this.#current = 0;
+      this.#liftedConstraints = this.model.falseConstraints(undefined, start);
       const finding =
         this.#checkState(start) ?? (checksStartStep ? this.#checkStep(before, start) : undefined);
       if (finding !== undefined) return this.#foundOutcome(finding);
@@ -129,10 +132,9 @@ export class ExplorerSearch {
 
   /** As in TLC, a state that violates a constraint is checked but not expanded. */
   #visit(from: State | undefined, state: State): string | undefined {
-    const { constraints, actionConstraints } = this.model.data;
-    const violatedConstraint =
-      this.#firstFalse(constraints, from, state) ??
-      (from && this.#firstFalse(actionConstraints, from, state));
+    const violatedConstraint = this.model
+      .falseConstraints(from, state)
+      .find((each) => !this.#liftedConstraints.includes(each))?.name;
     if (violatedConstraint !== undefined)
       this.#incompleteReasons.add(`the constraint ${violatedConstraint}`);
     const isNew = violatedConstraint !== undefined || this.#add(state);
@@ -185,7 +187,18 @@ export class ExplorerSearch {
     const caveat = restriction
       ? ` The conjunct of the specification at ${lineText(restriction)} was not applied.`
       : '';
-    return { status: 'found', note: finding + caveat, path: path.reverse() };
+    return {
+      status: 'found',
+      note: [finding + caveat, ...this.#liftedNotes()].join(' '),
+      path: path.reverse(),
+    };
+  }
+
+  #liftedNotes(): string[] {
+    const names = new Set(this.#liftedConstraints.map(({ name }) => name));
+    return [...names].map(
+      (name) => `The constraint ${name} was not applied: it is false at the start.`,
+    );
   }
 
   #notFoundOutcome(): SearchOutcome {
@@ -194,6 +207,7 @@ export class ExplorerSearch {
     const notes = isBounded
       ? [`The search was bounded by ${[...this.#incompleteReasons].join(' and ')}.`]
       : [];
+    notes.push(...this.#liftedNotes());
     if (this.stateCount === 0 && !isBounded) notes.push('The spec has no initial state.');
     if (this.options.goal === undefined) {
       if (invariants.length === 0) notes.push('The cfg has no invariant.');

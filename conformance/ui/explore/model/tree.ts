@@ -16,6 +16,8 @@ export class TreeNode implements PathNode {
   label: string | undefined;
   importedProblem: string | undefined;
   readonly key: StepKey;
+  /** The number of steps before this one. */
+  readonly depth: number;
   readonly #presenter: Presenter;
 
   constructor(
@@ -25,6 +27,7 @@ export class TreeNode implements PathNode {
     presenter: Presenter,
   ) {
     this.key = treeKey(step);
+    this.depth = parent === undefined ? 0 : parent.depth + 1;
     this.#presenter = presenter;
   }
 

@@ -38,6 +38,7 @@ export interface ModelParts {
   /** The definitions to offer as expressions. Those that the engine cannot compile are left out. */
   readonly definitions: readonly Definition[];
   readonly text: TextAt;
+  readonly unassigned: ModelData['unassigned'];
 }
 
 class ModelWriter extends UnitWriter {
@@ -156,6 +157,7 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
     actionConstraints: compileConstraints(behaviour.stepConstraints, true),
     temporalProperties: [...new Set(behaviour.temporal.map(({ name }) => name))],
     restriction: findExtraSafetyConjunct(syntax, cfg),
+    unassigned: parts.unassigned,
     checksDeadlock: cfg.checkDeadlock !== false,
   };
   const { code, data } = unit.finish(expressions);

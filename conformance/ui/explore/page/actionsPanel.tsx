@@ -4,19 +4,14 @@
  */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { QuotingText } from '../../../report/viewer/quotingText.tsx';
 import { argumentText } from '../../../report/viewer/traceList.tsx';
 import { Change } from '../../../report/viewer/value.tsx';
 import type { ActionStatus, FalseGuard, Successor } from '../api.ts';
 import { pageSize } from './navigation.ts';
 import { Panel, type PanelProps } from './panel.tsx';
 import { spanKey, type Modules, type Subject } from './sourcePanel.tsx';
-import { excerpt } from './sourceText.ts';
-
-/** The place of a PlusCal step's test of `pc` is its label, or the algorithm's start for `Done`. */
-const guardText = (text: string): string =>
-  text
-    .replace(/^(\w+)\s*:$/, 'the process must first reach the label $1')
-    .replace(/^--(fair|algorithm)\b.*/s, 'the algorithm must first end');
+import { guardText } from '../spanText.ts';
 
 const shownChangesMax = 2;
 
@@ -26,6 +21,12 @@ interface ActionsProps extends PanelProps {
 }
 
 type ActionProps = ActionsProps & { readonly action: ActionStatus };
+
+const errorNote = (text: string): VNode => (
+  <div class="error bad">
+    <QuotingText text={text} />
+  </div>
+);
 
 function Choices({
   navigation,
@@ -59,7 +60,8 @@ function Choices({
         key={`${snapshot.node} ${key}`}
         class={sameTitleEffects.length > 1 ? 'choice ambiguous' : 'choice'}
         tabIndex={-1}
-        onClick={() => navigation.take(snapshot.node, key)}
+        // The second click of a double click would land on a choice of the next state.
+        onClick={({ detail: clickCount }) => clickCount < 2 && navigation.take(snapshot.node, key)}
       >
         {key === next && <span class="badge">next</span>}
         <code class="arguments">{titles[index]}</code>
@@ -102,7 +104,7 @@ function EnabledAction({ navigation, snapshot, onInspect, action }: ActionProps)
         </span>
       </h3>
       <Choices navigation={navigation} snapshot={snapshot} items={items} />
-      {error !== undefined && <p class="bad">{error}</p>}
+      {error !== undefined && errorNote(error)}
       <div class="pager">
         {offset > 0 && pager('Previous page', Math.max(0, offset - pageSize))}
         {hasMore && (end < pageSize ? pager('Show more', 0) : pager('Next page', end))}
@@ -133,10 +135,7 @@ function falseGuardList({
       .join('; ');
     return (
       <button type="button" class="guard" tabIndex={-1} onFocus={inspect} onClick={inspect}>
-        <code>
-          {guardText(excerpt(modules.get(span.module) ?? [], span)) ||
-            `${span.module}:${span.line}`}
-        </code>
+        <code>{guardText(modules.get(span.module) ?? [], span)}</code>
         {argumentLists !== '' && <code class="cases muted">for {argumentLists}</code>}
       </button>
     );
@@ -145,7 +144,7 @@ function falseGuardList({
     <div class="disabled" role="group" aria-label={name}>
       <h3 onClick={() => onInspect({ name })}>{name}</h3>
       {[...bySpan.values()].map(renderGuard)}
-      {error !== undefined && <p class="bad">{error}</p>}
+      {error !== undefined && errorNote(error)}
     </div>
   );
 }

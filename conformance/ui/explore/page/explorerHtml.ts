@@ -7,7 +7,7 @@ import { lineHeight } from './sourcePanel.tsx';
 
 /**
  * The explorer's HTML and styles. The layout has three columns that fill the window, or fewer that
- * scroll.
+ * scroll. Of two columns, the second has the state, which must stay in view while the user steps.
  */
 const frameStyle = `
 body{font-size:13px;line-height:1.45}
@@ -27,7 +27,7 @@ h1 span{margin-right:6px}
 .tools{display:flex;align-items:center;gap:6px;margin-left:auto;min-width:0}
 .tools select{max-width:22rem}
 .tools button,form button{flex:none}
-.step-problems{white-space:pre-line}
+.error,.note{padding:6px 10px;overflow-wrap:break-word}
 .banner{flex:none;max-height:22vh;overflow:auto;padding:6px 10px;border-bottom:1px solid var(--line)}
 .banner pre{white-space:pre-wrap;overflow-wrap:anywhere}
 .busy{position:fixed;z-index:3;height:2px;width:0;background:var(--accent);animation:busy 8s ease-out forwards}
@@ -103,13 +103,13 @@ dialog kbd{margin-right:4px}
 `;
 
 const narrowScreenStyle = `
-@media (max-width:68rem),(max-height:30rem){
+@media (max-width:56rem),(max-height:30rem){
 .explorer{height:auto}
 #schedule>div{max-height:none}
 html{scroll-padding-top:7rem}
 header{position:sticky;top:0;z-index:2}
 main{grid-template:auto/minmax(0,2fr) minmax(0,3fr)}
-.column:nth-child(3){grid-column:1/-1}
+.column:nth-child(2){grid-column:1/-1;order:1}
 #actions,#trace{flex:1 0 26rem}
 #source{flex:0 0 15rem}
 #source code>span{content-visibility:visible}

@@ -1,6 +1,7 @@
 /** Searches from the current state for a violation or a goal. */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { QuotingText } from '../../../report/viewer/quotingText.tsx';
 import { messageOf, type NodeId, type SearchResult } from '../api.ts';
 import { pause } from './navigation.ts';
 import { Panel, type PanelProps } from './panel.tsx';
@@ -90,9 +91,9 @@ export function SearchPanel({ navigation, snapshot }: PanelProps): VNode {
       </form>
       <div role="status" aria-busy={progress?.isRunning === true}>
         {progress && (isOnBranch || progress.isRunning) && (
-          <p class={`note ${progress.tone}`} tabIndex={0}>
-            {progress.text} {progress.note}
-          </p>
+          <div class={`note ${progress.tone}`} tabIndex={0}>
+            <QuotingText text={`${progress.text} ${progress.note ?? ''}`} />
+          </div>
         )}
       </div>
     </Panel>

@@ -5,9 +5,10 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Span } from '../../../tla/spec/syntax.ts';
-import type { NodeView } from '../api.ts';
+import type { NodeView, PathStep } from '../api.ts';
 import { Panel } from './panel.tsx';
-import { columnsOn, highlightLines, type Token } from './sourceText.ts';
+import { columnsOn } from '../spanText.ts';
+import { highlightLines, type Token } from './sourceText.ts';
 
 export type Modules = ReadonlyMap<string, readonly string[]>;
 
@@ -37,6 +38,7 @@ interface Highlight {
 function highlightOf(
   { actions, invariants, step }: NodeView,
   subject: Subject | undefined,
+  forbiddenBy: SourcePanelProps['falseGuards'],
 ): Highlight {
   const invariant = invariants.find(({ name }) => name === subject?.name);
   if (invariant) {
@@ -52,6 +54,11 @@ function highlightOf(
     };
   }
   const action = actions.find(({ name }) => name === (subject?.name ?? step?.action)) ?? actions[0];
+  if (subject === undefined && forbiddenBy !== undefined) {
+    const markedSpans = forbiddenBy.map(({ span }) => span);
+    const legend = `${step?.action}: false guard`;
+    return { definition: action?.span, target: markedSpans[0], markedSpans, tone: 'bad', legend };
+  }
   if (action === undefined || action.name !== subject?.name)
     return { definition: action?.span, target: action?.span, markedSpans: [] };
   const { name, span: definition, isEnabled, falseGuards } = action;
@@ -132,10 +139,15 @@ interface SourcePanelProps {
   readonly modules: Modules;
   readonly view: NodeView;
   readonly subject: Subject | undefined;
+  /** Those of the current step, if the spec forbids it. */
+  readonly falseGuards: PathStep['falseGuards'];
 }
 
-export function SourcePanel({ modules, view, subject }: SourcePanelProps): VNode {
-  const highlight = useMemo(() => highlightOf(view, subject), [view, subject]);
+export function SourcePanel({ modules, view, subject, falseGuards }: SourcePanelProps): VNode {
+  const highlight = useMemo(
+    () => highlightOf(view, subject, falseGuards),
+    [view, subject, falseGuards],
+  );
   const { definition, target, markedSpans, tone, legend } = highlight;
   const [moduleChoice, setChosen] = useState<{ module: string; forHighlight: Highlight }>();
   const names = [...modules.keys()];

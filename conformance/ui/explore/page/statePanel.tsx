@@ -5,6 +5,7 @@
 import type { VNode } from 'preact';
 import { witnessText } from '../../../report/text/conjunctText.ts';
 import { StepDetail } from '../../../report/viewer/stepDetail.tsx';
+import { StepProblems } from '../../../report/viewer/stepMark.tsx';
 import { noFilter, VariableFilter } from '../../../report/viewer/variableFilter.tsx';
 import { shorten } from '../../../base/text/shorten.ts';
 import { useStored } from '../../../report/viewer/useStored.ts';
@@ -24,13 +25,13 @@ export function StatePanel({ snapshot }: { readonly snapshot: Snapshot }): VNode
     previous,
   } = snapshot;
   const [filter, setFilter] = useStored(`filter:${overview.title}`, noFilter);
-  const { problem, hasCodeError } = branch.steps[current] ?? {};
+  const pathStep = branch.steps[current];
   return (
     <Panel title="State" tools={<VariableFilter filter={filter} onChange={setFilter} />}>
       <div class="panel-body" tabIndex={0}>
         <div role="status">
-          {problem && <p class="bad step-problems">{problem}</p>}
-          {code?.error && !hasCodeError && <p class="warn">{code.error}</p>}
+          {pathStep && <StepProblems step={pathStep} />}
+          {code?.error && !pathStep?.hasCodeError && <p class="warn">{code.error}</p>}
         </div>
         {step === undefined ? (
           <p class="muted">Choose an initial state under Actions.</p>

@@ -14,8 +14,7 @@ import { commandWords } from '../../../checks/adapter/commandWords.ts';
 import { codeClosure } from '../../../base/userCode/codeClosure.ts';
 import { modelSources } from '../../../project/config/modelSources.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
-import { formatCfg, parseCfg } from '../../../tla/spec/cfg.ts';
-import { readCfgText } from '../../../tla/tlc/cfgText.ts';
+import { overriddenCfgText } from '../results/cfgOverrides.ts';
 import { BindingProcess } from '../code/bindingProcess.ts';
 import type { BindingInfo } from '../code/hostProtocol.ts';
 import type { CodeUnderTest, ModelSignature } from '../model/codeUnderTest.ts';
@@ -71,7 +70,7 @@ export async function openModel(
   const open = target.path.endsWith('.tla') ? openSpec : openBinding;
   const { files, binding, bind, close } = await open(target, options);
   try {
-    const cfgText = applyCfgOverrides(readCfgText(files.cfg), target);
+    const cfgText = overriddenCfgText(files.cfg, target);
     const loaded = await loadExplorerModel({
       ...files,
       cfgText,
@@ -173,23 +172,4 @@ async function openBinding(target: Target, options: ModelOptions): Promise<Sourc
   } finally {
     signal.removeEventListener('abort', interrupt);
   }
-}
-
-/**
- * Applies the target's constants and invariants to the text of its cfg. If the target
- * `isUnconstrained`, also removes the cfg's state and action constraints.
- */
-function applyCfgOverrides(text: string, target: Target): string {
-  const { constants = {}, invariants, isUnconstrained } = target;
-  if (target.constants === undefined && invariants === undefined && !isUnconstrained) return text;
-  const cfg = parseCfg(text, target.cfg);
-  return formatCfg({
-    ...cfg,
-    constants: [
-      ...cfg.constants.filter(({ name }) => !Object.hasOwn(constants, name)),
-      ...Object.entries(constants).map(([name, value]) => ({ name, kind: '=' as const, value })),
-    ],
-    ...(invariants && { invariants, properties: [] }),
-    ...(isUnconstrained && { constraints: [], actionConstraints: [] }),
-  });
 }

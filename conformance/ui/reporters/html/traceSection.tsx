@@ -13,6 +13,7 @@ import { guardLines } from '../../../report/text/rejectionText.ts';
 import type { EntryTable } from '../../../report/views/entryTables.ts';
 import type { BehaviourView, StepView } from '../../../report/views/reportPage.ts';
 import { LassoNote } from '../../../report/viewer/stepper.tsx';
+import { faultOf } from '../../../report/viewer/stepMark.tsx';
 import { placeLines } from '../../../base/errors/diagnostic.ts';
 import { StaticTrace, type TraceData } from '../../../report/viewer/traceViewer.tsx';
 import { Markup, truncateText } from '../../../report/viewer/markup.ts';
@@ -76,14 +77,20 @@ function entryTable({ title, indexes, rows, omittedCount }: EntryTable): VNode {
   );
 }
 
-/** The part of the spec or of the code that the last step contradicts, which is never collapsed. */
-function causeOf({ falseConjunct, falseGuard, rejection, places = [] }: BehaviourView): string[] {
+/** The part of the spec or of the code that the behaviour contradicts, which is never collapsed. */
+function causeOf(behaviour: BehaviourView): string[] {
+  const { falseConjunct, falseGuard, rejection, places = [], steps } = behaviour;
   const conjunct = falseConjunct ?? rejection?.falseGuards[0];
   if (conjunct) return falseConjunctLines(conjunct);
   if (falseGuard) return guardLines(falseGuard);
-  return places
-    .filter(({ source }) => source !== undefined)
-    .flatMap((place) => placeLines({ ...place, label: place.label ?? '' }));
+  const quoted = places.filter(({ source }) => source !== undefined);
+  if (quoted.length > 0)
+    return quoted.flatMap((place) => placeLines({ ...place, label: place.label ?? '' }));
+  const fault = faultOf(steps);
+  return (steps[fault]?.falseGuards ?? []).map(
+    ({ text, span }) =>
+      `${span.module}.tla:${span.line}: the guard that is false at step ${fault + 1}: ${text}`,
+  );
 }
 
 function article(behaviour: BehaviourView, id: string): VNode {

@@ -1,6 +1,6 @@
 /**
  * Tests how the steps of a counterexample are annotated with their arguments and the messages that
- * they read. TLC determines which messages a step depends on.
+ * they read.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,6 +12,7 @@ import { traceLayout } from '../../../../conformance/report/viewer/diagramLayout
 import { toBehaviourView } from '../../../../conformance/report/views/behaviourView.ts';
 import { toStepViews } from '../../../../conformance/report/views/stepView.ts';
 import { parseCfg } from '../../../../conformance/tla/spec/cfg.ts';
+import { withAccounts } from '../../../../conformance/ui/explore/results/reportAccounts.ts';
 import type { TlcResult, TlcTraceStep } from '../../../../conformance/tla/tlc/result.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-reads-'));
@@ -72,7 +73,8 @@ it('draws arrows to steps that read a message without removing it', { tags: 'ful
       ),
     },
   ];
-  const cfg = parseCfg('SPECIFICATION Spec\nCONSTANTS RMs = {"rm1", "rm2"}\n');
+  const cfgText = 'SPECIFICATION Spec\nCONSTANTS RMs = {"rm1", "rm2"}\n';
+  const cfg = parseCfg(cfgText);
 
   const { tlc, parameterNames } = await addStepArguments(
     violationWith(trace),
@@ -89,15 +91,23 @@ it('draws arrows to steps that read a message without removing it', { tags: 'ful
     '',
     '"rm1"',
   ]);
-  expect(tlc.trace?.map(({ reads }) => reads)).toEqual([
+  writeFileSync(join(folder, 'TwoPhase.cfg'), cfgText);
+  const view = {
+    ...toBehaviourView(tlc, { parameterNames: parameterNames ?? {} }),
+    origin: { spec: module, cfg: join(folder, 'TwoPhase.cfg') },
+  };
+  const { counterexamples } = await withAccounts(
+    { title: '', facts: [], counterexamples: [view] },
+    { cwd: folder, signal: new AbortController().signal, jar: undefined },
+  );
+  const { steps } = counterexamples![0]!;
+  expect(steps.map(({ received }) => received)).toEqual([
     ...[undefined, undefined, undefined, [preparedRm2], undefined],
     ['[type |-> "abort"]'],
   ]);
   // The diagram has one lane per process, and an arrow from the step that sent a message to the
   // step that read it.
-  const { lanes, arrows: messageArrows } = traceLayout(
-    toBehaviourView(tlc, { parameterNames: parameterNames ?? {} }).steps,
-  );
+  const { lanes, arrows: messageArrows } = traceLayout(steps);
   expect(lanes).toEqual(['rm1', 'rm2', 'other']);
   expect(messageArrows).toEqual([
     { message: preparedRm1, from: 1 },

@@ -143,7 +143,7 @@ describe.skipIf(!hasJava)('stepping', () => {
 
   it('does not treat a discarded message as received, or a string as a process unless it indexes a variable', async () => {
     const { steps } = await walk(await openExplorer(cfg('Lossy')), 'Send', 'Clear');
-    expect(steps[2]).not.toHaveProperty('received');
+    expect(steps[2]!.received).toBeUndefined();
     const explorer = await openExplorer(cfg('Named', { init: 'NamedInit' }));
     const node = lastNodeOf(await walk(explorer));
     const { items } = await explorer.successors({ node, action: 'Clear', offset: 0, limit: 5 });
