@@ -4,18 +4,15 @@ import type { VNode } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ExplorerApi } from '../api.ts';
 import { ActionsPanel } from './actionsPanel.tsx';
-import { fragmentOf, Navigation, type NavigationState } from './navigation.ts';
+import { Navigation, type NavigationState } from './navigation.ts';
 import type { PanelProps } from './panel.tsx';
 import { SchedulePanel } from './schedulePanel.tsx';
 import { SearchPanel } from './searchPanel.tsx';
 import { SourcePanel, type Subject } from './sourcePanel.tsx';
-import { sourceLines } from './sourceText.ts';
+import { sourceLines } from '../spanText.ts';
 import { InvariantsPanel, StatePanel } from './statePanel.tsx';
 import { Toolbar } from './toolbar.tsx';
 import { TracePanel } from './tracePanel.tsx';
-
-/** Browsers limit how often a page may change its URL, and a held key would exceed that. */
-const urlDelayMs = 100;
 
 function Workspace(props: PanelProps): VNode {
   const { snapshot } = props;
@@ -38,12 +35,7 @@ function Workspace(props: PanelProps): VNode {
     inspected?.node === node || inspected?.subject.guard ? inspected.subject : undefined;
   useLayoutEffect(() => {
     document.title = `${overview.title} · bisim explore`;
-    const timer = setTimeout(
-      () => window.history.replaceState(null, '', fragmentOf(branch.route, current)),
-      urlDelayMs,
-    );
-    return () => clearTimeout(timer);
-  }, [branch, current]);
+  }, [overview.title]);
   // Moving the focus changes only the source, so the other panels are not rendered again.
   const { actions, trace, state } = useMemo(
     () => ({
@@ -68,7 +60,12 @@ function Workspace(props: PanelProps): VNode {
       <div class="column">{actions}</div>
       <div class="column">
         {trace}
-        <SourcePanel modules={modules} view={view} subject={subject} />
+        <SourcePanel
+          modules={modules}
+          view={view}
+          subject={subject}
+          falseGuards={branch.steps[current]?.falseGuards}
+        />
       </div>
       <div class="column">
         {state}
@@ -116,11 +113,11 @@ export function ExplorerPage({ api }: { readonly api: ExplorerApi }): VNode {
   const [{ snapshot, error, isBusy, isDisconnected }, setState] = useState<NavigationState>({});
   const navigation = useMemo(() => new Navigation(api, setState), [api]);
   useEffect(() => {
-    const openUrl = (): void => navigation.open(window.location.hash);
+    const openUrl = (): void => navigation.open();
     openUrl();
     void navigation.watch();
-    window.addEventListener('hashchange', openUrl);
-    return () => window.removeEventListener('hashchange', openUrl);
+    window.addEventListener('popstate', openUrl);
+    return () => window.removeEventListener('popstate', openUrl);
   }, [navigation]);
   const workspace = useMemo(
     () => snapshot && <Workspace navigation={navigation} snapshot={snapshot} />,

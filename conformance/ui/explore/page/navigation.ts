@@ -10,21 +10,20 @@ import {
   type NodeView,
   type Overview,
   type ExplorerPath,
-  type PathStep,
   type StepKey,
   type Successor,
 } from '../api.ts';
+import {
+  BrowserHistory,
+  parseFragment,
+  type KnownBranch,
+  type Place,
+  type Route,
+} from './browserHistory.ts';
 
-export interface PathBranch extends ExplorerPath {
-  /**
-   * The branch as it is stored in the URL. It retains steps that an edit of the spec made
-   * impossible, so that undoing the edit restores them.
-   */
-  readonly route: Route;
+export interface PathBranch extends ExplorerPath, Omit<KnownBranch, 'steps'> {
   /** How many leading steps come from the route's scenario. */
   readonly scenarioSteps: number;
-  /** The index of the first step that differs from the branch it was made from. */
-  readonly forkIndex: number;
 }
 
 export interface SuccessorPage {
@@ -34,12 +33,9 @@ export interface SuccessorPage {
   readonly error?: string;
 }
 
-interface Position {
+interface Position extends Place {
   readonly overview: Overview;
-  readonly branches: readonly PathBranch[];
   readonly branch: PathBranch;
-  /** An index into the branch's steps, or -1 before the initial state. */
-  readonly current: number;
 }
 
 export interface Snapshot extends Position {
@@ -56,6 +52,8 @@ export interface NavigationState {
   readonly isDisconnected?: boolean;
 }
 
+type SnapshotOperation = (snapshot: Snapshot) => Promise<void>;
+
 const root = 0;
 const firstPageSize = 5;
 export const pageSize = 25;
@@ -65,12 +63,13 @@ const retryMs = 2_000;
 export const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, ms));
 
-const startsWith = (steps: readonly PathStep[], prefix: readonly PathStep[]): boolean =>
+const startsWith = (steps: KnownBranch['steps'], prefix: KnownBranch['steps']): boolean =>
   prefix.every(({ key }, index) => steps[index]?.key === key);
 
 export class Navigation {
   readonly api: ExplorerApi;
   private readonly onChange: (state: NavigationState) => void;
+  private readonly history = new BrowserHistory();
   private state: NavigationState = {};
   private queue = Promise.resolve();
   /** The step that queued moves lead to, so that holding a key skips the intermediate states. */
@@ -81,21 +80,27 @@ export class Navigation {
     this.onChange = onChange;
   }
 
-  /** Opens the path of a URL's fragment, or else the first scenario, or else the start. */
-  open(fragment: string): void {
+  /** Opens the browser's current entry, or else the first scenario, or else the start. */
+  open(): void {
+    const stored = this.history.arrive();
+    const linked = parseFragment(window.location.hash);
     this.enqueue(async () => {
       const { scenarios } = await this.api.overview({});
-      const { route, current } = parseFragment(fragment) ?? {
+      const { route, current } = linked ?? {
         route: { scenario: scenarios.length > 0 ? 0 : undefined, keys: [] },
         current: Infinity,
       };
       try {
-        await this.load(route, current);
+        await this.load(route, current, stored?.branch, stored?.branches);
       } catch (error) {
         if (this.state.snapshot === undefined) await this.load({ keys: [] }, Infinity);
         throw error;
       }
     });
+  }
+
+  openScenario(scenario: number): void {
+    this.undoable(() => this.load({ scenario, keys: [] }, Infinity));
   }
 
   /** Follows the server's reloads for as long as the page is open. */
@@ -143,16 +148,16 @@ export class Navigation {
     });
   };
 
-  /** Takes a step. Ignored if the user has left `from` meanwhile, as after a double click. */
+  /** Takes a step. Ignored if the user has left `from` meanwhile. */
   take(from: NodeId, key: StepKey): void {
-    this.withSnapshot(async (snapshot) => {
+    this.undoable(async (snapshot) => {
       if (snapshot.node === from) await this.takeStep(snapshot, key);
     });
   }
 
   /** Opens the result of a search that began at `start`. */
   append(start: Snapshot, path: ExplorerPath): void {
-    this.withSnapshot(async (snapshot) => {
+    this.undoable(async (snapshot) => {
       if (snapshot.overview.revision === start.overview.revision)
         await this.extend(
           { ...start, overview: snapshot.overview, branches: snapshot.branches },
@@ -162,7 +167,7 @@ export class Navigation {
   }
 
   switchBranch(index: number): void {
-    this.withSnapshot(async ({ branches }) => {
+    this.undoable(async ({ branches }) => {
       const branch = branches[index];
       if (branch) await this.load(branch.route, Infinity, branch);
     });
@@ -182,23 +187,31 @@ export class Navigation {
     this.onChange(this.state);
   }
 
-  private enqueue(operation: () => Promise<void>): void {
+  private enqueue(operation: () => Promise<void>, entry: 'push' | 'replace' = 'replace'): void {
     this.queue = this.queue.then(async () => {
+      const before = this.state.snapshot;
       const timer = setTimeout(() => this.update({ isBusy: true }), busyAfterMs);
       const error = await operation().then(() => undefined, messageOf);
       clearTimeout(timer);
+      const after = this.state.snapshot;
+      if (after !== undefined && after !== before) this.history[entry](after);
       this.update({ isBusy: false, error });
     });
   }
 
-  private withSnapshot(operation: (snapshot: Snapshot) => Promise<void>): void {
+  private withSnapshot(operation: SnapshotOperation, entry?: 'push'): void {
     this.enqueue(async () => {
       if (this.state.snapshot) await operation(this.state.snapshot);
-    });
+    }, entry);
+  }
+
+  /** Runs an operation that the browser's Back undoes. */
+  private undoable(operation: SnapshotOperation): void {
+    this.withSnapshot(operation, 'push');
   }
 
   private reload(): void {
-    if (this.state.snapshot === undefined) return this.open(window.location.hash);
+    if (this.state.snapshot === undefined) return this.open();
     this.withSnapshot(async (snapshot) => {
       const { branch, current } = snapshot;
       const overview = await this.api.overview({});
@@ -220,7 +233,12 @@ export class Navigation {
   }
 
   /** Resolves a route in the current model. The result replaces `outdated`, or is a new branch. */
-  private async load(route: Route, current: number, outdated?: PathBranch): Promise<void> {
+  private async load(
+    route: Route,
+    current: number,
+    outdated?: KnownBranch,
+    knownBranches = this.state.snapshot?.branches ?? [],
+  ): Promise<void> {
     const { scenario: index, from, keys } = route;
     const scenario = index === undefined ? { steps: [] } : await this.api.scenario({ index });
     const overview = await this.api.overview({});
@@ -238,7 +256,6 @@ export class Navigation {
       scenarioSteps: start.length,
       forkIndex: outdated?.forkIndex ?? 0,
     };
-    const knownBranches = this.state.snapshot?.branches ?? [];
     const replaced =
       outdated ??
       knownBranches.find(
@@ -363,39 +380,4 @@ export class Navigation {
       return { items: [], hasMore: false, offset, error: messageOf(error) };
     }
   }
-}
-
-/**
- * A path identified by its step keys, which outlive node ids. It is stored in the URL's fragment.
- */
-interface Route {
-  /**
-   * The index of the scenario (a saved path) in which the path begins. A scenario may contain steps
-   * that the spec cannot take.
-   */
-  readonly scenario?: number | undefined;
-  /** How many of the scenario's steps come before `keys`. All, if undefined. */
-  readonly from?: number | undefined;
-  readonly keys: readonly StepKey[];
-}
-
-export function fragmentOf({ scenario, from, keys }: Route, current: number): string {
-  const fields = new URLSearchParams();
-  if (scenario !== undefined) fields.set('scenario', String(scenario));
-  if (from !== undefined) fields.set('from', String(from));
-  if (keys.length > 0) fields.set('path', keys.join('.'));
-  fields.set('at', String(current + 1));
-  return `#${fields}`;
-}
-
-function parseFragment(fragment: string): { route: Route; current: number } | undefined {
-  const fields = new URLSearchParams(fragment.slice(1));
-  if (!['scenario', 'path', 'at'].some((name) => fields.has(name))) return undefined;
-  const count = (name: string): number | undefined =>
-    /^\d{1,9}$/.test(fields.get(name) ?? '') ? Number(fields.get(name)) : undefined;
-  const keys = fields.get('path')?.split('.').filter(Boolean) ?? [];
-  return {
-    route: { scenario: count('scenario'), from: count('from'), keys },
-    current: (count('at') ?? Infinity) - 1,
-  };
 }

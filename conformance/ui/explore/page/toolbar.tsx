@@ -69,7 +69,7 @@ export function Toolbar({ navigation, snapshot }: PanelProps): VNode {
           <select
             aria-label="Scenario"
             value={branch.route.scenario ?? ''}
-            onChange={({ currentTarget }) => navigation.open(`#scenario=${currentTarget.value}`)}
+            onChange={({ currentTarget }) => navigation.openScenario(Number(currentTarget.value))}
           >
             <option value="" disabled hidden>
               No scenario

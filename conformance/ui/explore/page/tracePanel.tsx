@@ -7,7 +7,7 @@ import { TraceList, type TraceColumn } from '../../../report/viewer/traceList.ts
 import { Value } from '../../../report/viewer/value.tsx';
 import { useStored } from '../../../report/viewer/useStored.ts';
 import { messageOf, type Evaluation, type NodeId } from '../api.ts';
-import type { PathBranch } from './navigation.ts';
+import type { KnownBranch } from './browserHistory.ts';
 import { Panel, type PanelProps } from './panel.tsx';
 
 type Lookup = (expression: string, step: number) => Evaluation | undefined;
@@ -53,7 +53,7 @@ function useEvaluations(
 function BranchChoice({ navigation, snapshot: { overview, branches, branch } }: PanelProps): VNode {
   if (branches.length < 2)
     return <span class="muted">Go back and take another step to branch</span>;
-  const origin = ({ steps, forkIndex: fork, route }: PathBranch): string =>
+  const origin = ({ steps, forkIndex: fork, route }: KnownBranch): string =>
     fork > 0
       ? `${steps[fork]?.action ?? 'fork'} at step ${fork + 1}`
       : (overview.scenarios[route.scenario ?? -1]?.title ?? 'from the start');

@@ -18,6 +18,7 @@ const hasJava = await findJava().then(
   () => true,
   () => false,
 );
+const originalSpec = readFileSync(join(import.meta.dirname, 'post/Post.tla'), 'utf8');
 const pollOptions = { timeout: 60_000 };
 
 describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', () => {
@@ -48,7 +49,7 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'bisim-page-'));
     cpSync(join(import.meta.dirname, 'post'), folder, { recursive: true });
-    writeFileSync(join(folder, 'Other.cfg'), 'INIT Init\nNEXT Next\n');
+    writeFileSync(join(folder, 'Other.cfg'), 'INIT Init\nNEXT Next\nCONSTRAINT Early\n');
     const scenarios = [
       writeScenarioFile('Lost', [{ action: 'Send', args: { p: '"b"' } }, { action: 'Receive' }]),
       writeScenarioFile(
@@ -225,6 +226,49 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     },
   );
 
+  it('steps back with Left after a choice in the menu', async () => {
+    await open('#scenario=1&at=1', 1, 2_000);
+    await page.getByLabel('Scenario').press('ArrowUp');
+    await expectStep(3);
+    await page.getByLabel('Scenario').press('ArrowRight');
+    await page.getByLabel('Scenario').press('ArrowLeft');
+    await expectStep(2, 3);
+  });
+
+  it('takes one step for a double click, keeps its branches on reload, and undoes a step on Back', async () => {
+    await open('#at=1', 1);
+    await page.locator('[aria-label="Tick"] .choice').dblclick({ delay: 150 });
+    await takeAction('Tick', 3);
+    await press('ArrowLeft');
+    await expectStep(2, 3);
+    await takeAction('Send', 3);
+    const branches = ['Branch 1 of 2: from the start', 'Branch 2 of 2: Send at step 3'];
+    await expectTexts('[aria-label=Branch] option', ...branches);
+    await page.reload();
+    await expectTexts('[aria-label=Branch] option', ...branches);
+    await page.goBack();
+    await expectStep(2, 3);
+    await page.goBack();
+    await expectStep(2);
+    await page.goForward();
+    await expectStep(2, 3);
+  });
+
+  it('shows the state and whole watched values in a small window, and explains an error', async () => {
+    await page.setViewportSize({ width: 1_024, height: 640 });
+    await open('', 3);
+    const { y } = (await page.locator('.variables').boundingBox())!;
+    expect(y).toBeLessThan(500);
+    await typeAfterShortcut('e', 'phase');
+    await expectTexts('.rows .cell', /idle/, /sent/, /read/);
+    const cutCount = `[...document.querySelectorAll('.cell')].filter((each) => each.scrollWidth > each.clientWidth).length`;
+    expect(await page.evaluate(cutCount)).toBe(0);
+    await typeAfterShortcut('e', '\\E n \\in Nat : n = clock');
+    await expectTexts('.watches .bad', /^cannot evaluate: Nat is infinite, so its elements/);
+    await page.evaluate('localStorage.clear()');
+    await page.setViewportSize({ width: 1_280, height: 720 });
+  });
+
   it('says where the path of an outdated link ends', { tags: 'full' }, async () => {
     await open('#scenario=0&from=2&path=gone', 2);
     await expectTexts('#trace .note', /path ends/);
@@ -242,6 +286,28 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await expectTexts('#invariants button', '✗ Early is FALSE');
     await expectTexts('[role=alert]');
     await expectStep(3);
+  });
+
+  it(
+    'marks a step out of the constraint, and searches on from there',
+    { tags: 'full' },
+    async () => {
+      writeFileSync(join(folder, 'Post.tla'), originalSpec);
+      await open('#scenario=2', 1);
+      for (const step of [2, 3, 4]) await takeAction('Tick', step);
+      await expectTexts('#steps-3 .badge', 'out of bounds');
+      await expectTexts('#state .false-constraints', /constraint Early/);
+      await typeAfterShortcut('g', 'clock = 4');
+      await expectTexts('#search [role=status]', /Found .* Early was not applied/);
+    },
+  );
+
+  it('names the variable and the line if an UNCHANGED is deleted', { tags: 'full' }, async () => {
+    await open('#scenario=0&at=1', 1, 3);
+    writeFileSync(join(folder, 'Post.tla'), originalSpec.replace('  /\\ UNCHANGED clock\n', ''));
+    await expectTexts('[aria-label=Send] .error', /^Post\.tla:\d+:\d+: .*clock[^]*UNCHANGED clock/);
+    writeFileSync(join(folder, 'Post.tla'), originalSpec);
+    await expectTexts('[aria-label=Send] .error');
   });
 
   it(
