@@ -104,6 +104,7 @@ function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: num
     `tl-bar tl-${outcomeOf(data, operation)}`,
     !Number.isNaN(point) && 'tl-ordered',
     offender && (offender.isInvolved ? 'tl-involved' : 'tl-others'),
+    offender?.isToBlame && 'tl-blamed',
     operation === selected && 'tl-selected',
   ];
   return (
@@ -118,7 +119,10 @@ function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: num
         {!isNarrow && data.label[operation]}
       </div>
       {offender?.isInvolved && isNarrow && (
-        <span class="tl-number" style={{ left: px(left + width + 7), top: px(top + 3) }}>
+        <span
+          class={offender.isToBlame ? 'tl-number tl-blamed' : 'tl-number'}
+          style={{ left: px(left + width + 7), top: px(top + 3) }}
+        >
           {offender.number}
         </span>
       )}

@@ -90,20 +90,23 @@ export function OffenderList({ analysis, onSelect }: ListProps): VNode | null {
   const otherCandidates = offenderEntries.slice(involved.length);
   const renderList = (entries: typeof offenderEntries): VNode => (
     <ol>
-      {entries.slice(0, listedOffendersMax).map(([operation, { number }]) => (
-        <li key={operation}>
-          <span class="tl-number">{number}</span>
-          <div>
-            {onSelect === undefined ? (
-              <code>{data.label[operation]}</code>
-            ) : (
-              <button onClick={() => onSelect(operation)}>{data.label[operation]}</button>
-            )}{' '}
-            <span class="muted">{formatClientAndTime(data, operation)}</span>
-          </div>
-          <OrderPosition analysis={analysis} operation={operation} />
-        </li>
-      ))}
+      {entries
+        .slice(0, listedOffendersMax)
+        .sort(([, a], [, b]) => a.number - b.number)
+        .map(([operation, { number, isToBlame }]) => (
+          <li key={operation}>
+            <span class={isToBlame ? 'tl-number tl-blamed' : 'tl-number'}>{number}</span>
+            <div>
+              {onSelect === undefined ? (
+                <code>{data.label[operation]}</code>
+              ) : (
+                <button onClick={() => onSelect(operation)}>{data.label[operation]}</button>
+              )}{' '}
+              <span class="muted">{formatClientAndTime(data, operation)}</span>
+            </div>
+            <OrderPosition analysis={analysis} operation={operation} />
+          </li>
+        ))}
     </ol>
   );
   return (
@@ -140,7 +143,7 @@ export function Legend({ hasOrder }: { readonly hasOrder: boolean }): VNode {
   const entries = {
     ...(hasOrder && orderEntries),
     'tl-ok': hasOrder ? 'not in that order' : 'completed',
-    'tl-involved': 'offending',
+    'tl-blamed': 'offending',
     'tl-info': 'indeterminate',
     'tl-fail': 'failed',
   };

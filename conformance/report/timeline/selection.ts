@@ -19,7 +19,7 @@ export interface LinearizationPoints {
 }
 
 export interface Offender {
-  /** The number that labels the operation in the list and the chart. */
+  /** Labels the operation in the list and the chart. The involved ones count in the order of their calls. */
   readonly number: number;
   /**
    * Why the operation cannot come next in the order. Set only if real time would allow it to come
@@ -31,6 +31,8 @@ export interface Offender {
    * step.
    */
   readonly isInvolved: boolean;
+  /** Whether it is the one that cannot come next. If none is, all involved operations are to blame. */
+  readonly isToBlame: boolean;
 }
 
 export type Offenders = ReadonlyMap<number, Offender>;
@@ -67,10 +69,18 @@ export function offendersOf(data: TimelineData, key: number | undefined): Offend
   const reasons = new Map(refusals.map(({ operation, why }) => [operation, why]));
   const rejectedOperations = [...reasons.keys()];
   const involved = new Set([...rejectedOperations.slice(0, 1), ...data.involved.filter(isShown)]);
+  const others = rejectedOperations.filter((operation) => !involved.has(operation));
+  const byCall = [...involved].sort((a, b) => data.invoke[a]! - data.invoke[b]! || a - b);
+  const numbers = new Map([...byCall, ...others].map((operation, index) => [operation, index + 1]));
   return new Map(
-    [...new Set([...involved, ...rejectedOperations])].map((operation, index) => [
+    [...involved, ...others].map((operation) => [
       operation,
-      { number: index + 1, why: reasons.get(operation), isInvolved: involved.has(operation) },
+      {
+        number: numbers.get(operation)!,
+        why: reasons.get(operation),
+        isInvolved: involved.has(operation),
+        isToBlame: operation === (rejectedOperations[0] ?? operation),
+      },
     ]),
   );
 }

@@ -13,8 +13,8 @@ export const timelineStyle = `
 .tl-offenders li{display:grid;grid-template-columns:2rem minmax(0,2fr) minmax(0,3fr);gap:0 .4rem;align-items:baseline;justify-items:start;padding:.25rem 0;border-top:1px solid var(--line)}
 .tl-offenders button{font:.84rem/1.6 var(--mono);padding:.05rem .4rem;text-align:left}
 .tl-why{color:var(--bad)}
-.tl-number{display:inline-block;min-width:16px;padding:0 3px;margin-right:5px;border-radius:8px;font:650 11px/16px var(--sans);text-align:center;text-indent:0;color:var(--paper);background:var(--bad)}
-.tl-others .tl-number{background:var(--muted)}
+.tl-number{display:inline-block;min-width:16px;padding:0 3px;margin-right:5px;border-radius:8px;font:650 11px/16px var(--sans);text-align:center;text-indent:0;color:var(--paper);background:var(--muted)}
+.tl-blamed>.tl-number,.tl .tl-number.tl-blamed{background:var(--bad)}
 .tl-others .tl-why{color:inherit}
 .tl-controls{display:flex;flex-wrap:wrap;gap:.4rem;align-items:center;margin:.5rem 0}
 .tl-controls select{max-width:min(100%,18rem)}
@@ -44,7 +44,7 @@ export const timelineStyle = `
 .tl .tl-info{border:1px dashed var(--warn);background:var(--warn-soft)}
 .tl .tl-fail{border-style:dotted;color:var(--muted);background:var(--paper);text-decoration:line-through}
 .tl .tl-ordered{border-color:var(--accent);background:var(--accent-soft)}
-.tl .tl-involved{border-color:var(--bad);background:var(--bad-soft)}
+.tl .tl-blamed{border-color:var(--bad);background:var(--bad-soft)}
 .tl-selected{outline:2px solid var(--ink);outline-offset:1px}
 .tl-legend{display:flex;flex-wrap:wrap;gap:0 1.1rem;list-style:none;margin:.5rem 0;padding:0}
 .tl-legend span{display:inline-block;width:20px;height:11px}

@@ -66,9 +66,11 @@ describe.skipIf(executablePath === undefined)(
 
     it('starts at the violation and labels even the shortest operation', async () => {
       await open(pageOf(staleReadHistory));
-      expect(await page.locator('.tl-offenders li').first().innerText()).toMatch(
+      expect(await page.locator('.tl-offenders li:has(.tl-blamed)').innerText()).toMatch(
         /get "k" = "a"[^]*Cannot come next: impossible while the state is "b"/,
       );
+      expect(await page.locator('.tl-bar .tl-number').allTextContents()).toEqual(['1', '2', '3']);
+      expect(await page.locator('.tl-bar.tl-blamed').count()).toBe(1);
       expect(await page.locator('.tl-clients div').allTextContents()).toEqual(['1', '2', '3', '4']);
       expect(await labels()).toHaveLength(4);
       const isAnyLabelClipped = `[...document.querySelectorAll('.tl-bar')].some((bar) => bar.scrollWidth > bar.clientWidth)`;
@@ -82,10 +84,10 @@ describe.skipIf(executablePath === undefined)(
 
     it('works by keyboard alone', { tags: 'full' }, async () => {
       await open(pageOf(staleReadHistory));
-      expect(await pressAndReadDetails('Tab', 'Tab', 'Enter')).toMatch(
+      expect(await pressAndReadDetails('Tab', 'Enter')).toMatch(
         /Step 1 of 2.*before: null, after: "a"/,
       );
-      expect(await pressAndReadDetails('Tab', 'Tab', 'ArrowDown')).toMatch(
+      expect(await pressAndReadDetails('Tab', 'Tab', 'Tab', 'ArrowDown')).toMatch(
         /"other"[^]*in the linearization/,
       );
       await pressAndReadDetails('ArrowUp', 'Tab', 'Enter');
@@ -167,7 +169,7 @@ describe.skipIf(executablePath === undefined)(
       const scriptlessPage = await browser.newPage({ javaScriptEnabled: false });
       await scriptlessPage.setContent(pageOf(staleReadHistory));
       expect(await scriptlessPage.innerText('body')).toMatch(
-        /is stale[^]*reached by put "k" "b"[^]*Cannot come next[^]*after: "b"/,
+        /is stale[^]*reached by put "k" "b"[^]*after: "b"[^]*Cannot come next/,
       );
       expect(await scriptlessPage.locator('.tl-bar').count()).toBe(4);
       expect(await scriptlessPage.locator('button, input, select').count()).toBe(0);
