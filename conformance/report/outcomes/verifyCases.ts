@@ -25,6 +25,9 @@ import { fuzzCase } from './fuzzOutcome.ts';
 import type { ReportCase } from './outcome.ts';
 import { hasOwnProblem, otherProblemJson } from './verifyJson.ts';
 
+/** The group of the cases for the checks that a run has left out. */
+export const leftOutGroup = 'skipped';
+
 export function verifyCases(run: VerifyRun): ReportCase[] {
   const { models, proofs, combinations, harnesses, races, clusters, mutants, sampledMutants } =
     allChecks(run);
@@ -49,10 +52,10 @@ export function verifyCases(run: VerifyRun): ReportCase[] {
     ...skipped
       .filter(({ cause }) => cause !== undefined)
       .map(({ what, reason }): ReportCase => {
-        return { group: 'skipped', name: what, verdict: 'skipped', message: reason };
+        return { group: leftOutGroup, name: what, verdict: 'skipped', message: reason };
       }),
     ...(run.bail?.unfinished ?? []).map(({ name }): ReportCase => {
-      return { group: 'skipped', name, verdict: 'skipped', message: '--bail ended the run' };
+      return { group: leftOutGroup, name, verdict: 'skipped', message: '--bail ended the run' };
     }),
     ...staleAcceptances(run).map(unusedAcceptanceCase),
   ];

@@ -55,6 +55,11 @@ export interface ProtocolView extends Status {
   /** The cells of the row. A column that is empty in every row is omitted. */
   readonly figures: Readonly<Record<keyof typeof figureTitles, readonly Figure[]>>;
   readonly facts: readonly Fact[];
+  /** What the run left out of this protocol, in a sentence or two. Undefined if it left out nothing. */
+  readonly unchecked: string | undefined;
+  readonly omissions: readonly Omission[];
+  /** The subjects of the gaps that concern it. */
+  readonly subjects: readonly string[];
   readonly sections: PageSections;
 }
 
@@ -85,12 +90,17 @@ export interface PageSections {
   readonly models?: readonly ModelRow[];
   readonly proofs?: readonly ProofView[];
   readonly combinations?: readonly CombinationsFacts[];
-  readonly harnesses?: readonly HarnessFacts[];
+  readonly harnesses?: readonly HarnessView[];
   readonly graphs?: readonly GraphView[];
   readonly coverage?: readonly CoverageRow[];
   readonly counterexamples?: readonly BehaviourView[];
   readonly histories?: readonly HistoryView[];
   readonly mutants?: readonly MutantView[];
+}
+
+export interface HarnessView extends HarnessFacts {
+  /** How its runs are divided, if some count under another protocol. */
+  readonly division?: string | undefined;
 }
 
 export interface ProofView extends ProofReport {

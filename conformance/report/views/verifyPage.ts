@@ -20,6 +20,7 @@ import { proofSummary } from '../../checks/prove/proofSummary.ts';
 import {
   cacheNoteOf,
   allChecks,
+  checkedDirectories,
   checksOf,
   checksByName,
   checksByDirectory,
@@ -55,7 +56,9 @@ import type {
 } from '../../results/schemas/verifyReport.ts';
 import { sum } from '../../base/collections/sum.ts';
 import { countsOf, type Share } from '../../results/verify/counts.ts';
-import type { ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
+import { sharesOf } from '../../results/verify/systemRuns.ts';
+import { skipLists, skipsOf, uncheckedSummary } from './protocolOmissions.ts';
+import type { HarnessCheck, ModelCheck, VerifyRun } from '../../results/verify/verifyRun.ts';
 import { historyCoverageLines } from '../../results/history/coverageText.ts';
 import { stateSearchLines } from '../../results/replay/stateSearchText.ts';
 
@@ -159,24 +162,32 @@ function tierOmission(
 }
 
 function protocolsOf(report: VerifyRun, attachments: ReportAttachments): ProtocolView[] {
-  const viewOf = ({
-    checks,
-    systemRuns,
-    kind,
-    verdict,
-  }: ProtocolChecks): Omit<ProtocolView, 'title'> => ({
+  const viewOf = (
+    { name, checks, systemRuns, kind, verdict }: ProtocolChecks,
+    skips: VerifyRun['skipped'] = [],
+  ): Omit<ProtocolView, 'title'> => ({
     kind,
     verdict: kind === 'ok' && hasKnownBugs(report, checks) ? `${verdict}, known bugs` : verdict,
     cacheNote: cacheNoteOf(checks),
     figures: figuresOf(checks, systemRuns),
     facts: protocolFacts(checks),
-    sections: sectionsOf(checks, attachments),
+    unchecked: skips.length === 0 ? undefined : uncheckedSummary(skips, checks),
+    omissions: skipLists(skips),
+    subjects: [
+      name,
+      ...checksOf(checks).flatMap((each) => ('room' in each ? [each.name, each.room] : each.name)),
+      ...skips.map(({ what }) => what),
+    ],
+    sections: {
+      ...sectionsOf(checks, attachments),
+      harnesses: checks.harnesses.map((each) => ({ ...each, division: divisionOf(each, report) })),
+    },
   });
   const directoryViews = checksByDirectory(report).map((protocol): ProtocolView => {
     const { name: directory, checks } = protocol;
     const title = titleOf(report, directory);
     const names = checks.models.map(({ name }) => name);
-    const view = viewOf(protocol);
+    const view = viewOf(protocol, skipsOf(report, title));
     // A directory such as `specs` says less than the names of its few models.
     return title === (directory || '.') && names.length > 0 && names.length <= namesMax
       ? { title: names.join(', '), note: directory, ...view }
@@ -193,6 +204,17 @@ function protocolsOf(report: VerifyRun, attachments: ReportAttachments): Protoco
     ...viewOf(cluster),
   }));
   return [...directoryViews, ...racesViews, ...clusterViews];
+}
+
+/** The overview counts each run under one protocol, so its figure may be less than the harness's. */
+function divisionOf(harness: HarnessCheck, report: VerifyRun): string | undefined {
+  const shares = sharesOf(harness, checkedDirectories(allChecks(report)));
+  const parts = [...Map.groupBy(shares, ({ room }) => titleOf(report, room))].map(
+    ([title, own]) => `${formatInteger(sum(own, ({ runs }) => runs))} under ${title}`,
+  );
+  return parts.length < 2
+    ? undefined
+    : `The overview counts these runs as ${parts.join(', and ')}.`;
 }
 
 /**
@@ -343,13 +365,12 @@ function modelRow(model: ModelCheck): ModelRow {
 }
 
 function sectionsOf(checks: Checks, attachments: ReportAttachments): PageSections {
-  const { models, proofs, combinations, harnesses, mutants, sampledMutants } = checks;
+  const { models, proofs, combinations, mutants, sampledMutants } = checks;
   const names = new Set<string | undefined>(models.map(({ name }) => name));
   return {
     models: models.map(modelRow),
     proofs,
     combinations,
-    harnesses,
     // The coverage section already lists the edges by action of a graph that is not drawn.
     graphs: attachments.graphs.filter(({ name, nodes }) => names.has(name) && nodes !== undefined),
     counterexamples: attachments.counterexamples.filter(({ expectedBy }) => names.has(expectedBy)),

@@ -299,6 +299,10 @@ export const verifyReportSchema = z.object({
     z.object({
       what: z.string(),
       reason: z.string(),
+      /** Its spec directory. Absent for a mutant, which is skipped with its model or proof. */
+      room: z.string().optional(),
+      /** Absent for a part of a check, or a check of another kind. `liveness` is a model of that mode. */
+      kind: z.enum(['model', 'liveness', 'proof']).optional(),
       /** The flag that left the check out, with `unchanged` for `--changed`. Absent if it could not run. */
       cause: z.enum(['tier', 'only', 'shard', 'unchanged']).optional(),
       /** Whether an earlier run made this check, and recorded its result with the graph. */

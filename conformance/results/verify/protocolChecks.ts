@@ -37,9 +37,12 @@ export interface ProtocolChecks extends Status {
   readonly systemRuns: readonly HarnessShare[];
 }
 
+export const checkedDirectories = (all: Checks): Set<string> =>
+  new Set(checksOf(all).flatMap((check) => ('room' in check ? check.room : [])));
+
 export function checksByDirectory(report: VerifyRun): ProtocolChecks[] {
   const all = allChecks(report);
-  const checked = new Set(checksOf(all).flatMap((check) => ('room' in check ? check.room : [])));
+  const checked = checkedDirectories(all);
   const shares = all.harnesses.flatMap((harness) => sharesOf(harness, checked));
   return groupedBy([...checked], (each) => titleOf(report, each)).map((directories) => {
     const checks = checksIn(all, directories);

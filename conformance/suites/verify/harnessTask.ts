@@ -61,7 +61,13 @@ async function runInSteps(
     const outcome = await runHarness(task, execution.context, host).finally(() => host.settle());
     if (outcome === undefined) {
       const reason = `all of its runs are in the ${task.tier === 'first' ? 'fast' : 'first'} tier`;
-      return { result: { ...emptyResult, skipped: [{ what: task.name, reason, cause: 'tier' }] } };
+      const skip = {
+        what: task.name,
+        room: task.harness.specDirectory,
+        reason,
+        cause: 'tier',
+      } as const;
+      return { result: { ...emptyResult, skipped: [skip] } };
     }
     const { report: untimed, findings, negativeControls, ...drawn } = outcome;
     const time = host.time();

@@ -199,15 +199,17 @@ async function exploreForExpectation(
 
 function skippedModelResult({ name, specDirectory, row }: Model, reason: string): TaskResult {
   const report = { ...emptyReport({ name, specDirectory, row }), verdict: 'skipped' as const };
+  const kind = row.mode === 'liveness' ? 'liveness' : 'model';
   return {
     ...emptyResult,
     models: [report],
-    skipped: [{ what: name, reason }],
+    skipped: [{ what: name, room: specDirectory, kind, reason }],
     stopReason: reason,
   };
 }
 
-function skippedModelChecks({ name, row: { reach = [], history } }: Model): TaskResult['skipped'] {
+function skippedModelChecks({ name, specDirectory: room, row }: Model): TaskResult['skipped'] {
+  const { reach = [], history } = row;
   const needingJava = [
     ...reach.map((goal) => `the goal ${goal}`),
     ...(history ? ['the spec’s histories'] : []),
@@ -215,11 +217,13 @@ function skippedModelChecks({ name, row: { reach = [], history } }: Model): Task
   return [
     {
       what: `TLC's check of ${name}`,
+      room,
       reason: 'no Java: the recorded graph was replayed',
       isRecorded: true,
     },
     ...needingJava.map((what) => ({
       what: `${what} of ${name}`,
+      room,
       reason: 'no Java to parse its spec',
     })),
   ];

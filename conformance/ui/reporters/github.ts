@@ -149,7 +149,7 @@ function overviewLines({ lead, protocols, notChecked }: Overview): string[] {
   ];
 }
 
-function protocolLines({ title, verdict, figures, facts }: ProtocolView): string[] {
+function protocolLines({ title, verdict, figures, facts, unchecked = '' }: ProtocolView): string[] {
   const rows = Object.entries(figureLabels).map(([key, label]) => {
     const texts = figures[key as keyof typeof figures].map(({ value, note = '' }) =>
       `${value} ${note}`.trim(),
@@ -159,7 +159,7 @@ function protocolLines({ title, verdict, figures, facts }: ProtocolView): string
   return [
     '',
     `**${escapeMarkdown(title)}**: ${escapeMarkdown(plainVerdict(verdict))}`,
-    ...factTable([...rows, ...facts]),
+    ...factTable([...rows, ['Not checked', unchecked], ...facts]),
   ];
 }
 

@@ -13,7 +13,8 @@ import { htmlReport } from '../../../conformance/ui/reporters/html/htmlReport.ts
 import type { Outcome } from '../../../conformance/report/outcomes/outcome.ts';
 import { executablePath, launchChromium, noBrowserMessage, seriousFindings } from './chromium.ts';
 import { fullOutcome } from './pages.ts';
-import { largeOutcome } from './verifyReports.ts';
+import { gap } from '../../../conformance/base/verdict/findings.ts';
+import { harness, largeOutcome, model, omittedTier, outcomeOf } from './verifyReports.ts';
 import { isLong } from '../../tier.ts';
 
 const reportsFolder = fileURLToPath(new URL('../../../reports', import.meta.url));
@@ -27,6 +28,53 @@ const sections = [
   'mutants',
   'checks',
 ];
+
+/** A first tier of two protocols, which share the runs of a harness. */
+function firstTierOutcome(): Outcome {
+  const failover = 'specs/failover';
+  const skip = { reason: 'default tier: bisim verify', cause: 'tier' } as const;
+  const mutants = Array.from({ length: 900 }, (_, i) => `mutant M${i} (specs/lock/Lock.tla)`);
+  const accepted = 'it is known';
+  const quotation = '  45 | iiii(WWWW)\n     |      ^^^^';
+  return outcomeOf({
+    tier: 'first',
+    titles: { 'specs/lock': 'Locking', [failover]: 'Leader failover' },
+    models: [model('Lock'), model('Takeover', { room: failover })],
+    harnesses: [harness({ shares: [{ room: failover, runs: 2, histories: 2, verdict: 'ok' }] })],
+    omitted: [omittedTier({ tier: 'fast', models: 3, mutants: 800, proofs: 1 })],
+    skipped: [
+      { what: 'Wide', room: failover, kind: 'model', ...skip },
+      { what: 'Elects', room: failover, kind: 'liveness', ...skip },
+      { what: 'Queue', room: 'specs/lock', kind: 'model', ...skip },
+      { what: 'LockProof', room: 'specs/lock', kind: 'proof', ...skip },
+      ...mutants.map((what) => ({ what, ...skip })),
+    ],
+    gaps: [
+      ...Array.from({ length: 12 }, () => gap('unrun-code', 'a branch', { accepted })),
+      gap('false-premise', `never holds\n${quotation}`, { subject: 'Takeover', accepted }),
+      gap('eventual-reads', 'some reads', { subject: 'Lock', accepted }),
+    ],
+  });
+}
+
+/** A script that returns the left edge of some text in the first element that fits the selector. */
+const leftEdgeOf = (selector: string, text: string): string => `(() => {
+  const node = document.querySelector('${selector}').firstChild;
+  const range = document.createRange();
+  range.setStart(node, node.data.indexOf('${text}'));
+  range.setEnd(node, node.data.indexOf('${text}') + 1);
+  return Math.round(range.getBoundingClientRect().left);
+})()`;
+
+/** A script that lists the words of tables and headings that are split over lines. */
+const brokenWords = `[...document.querySelectorAll('th, td, h3')]
+  .flatMap((element) => [...element.childNodes].filter((node) => node.nodeType === Node.TEXT_NODE))
+  .flatMap((node) => [...node.data.matchAll(/\\w+/g)].filter(({ 0: word, index }) => {
+    const range = document.createRange();
+    range.setStart(node, index);
+    range.setEnd(node, index + word.length);
+    return range.getClientRects().length > 1;
+  }).map(([word]) => word))`;
 
 describe.skipIf(executablePath === undefined)(
   `the report in a browser (skipped if ${noBrowserMessage})`,
@@ -140,6 +188,46 @@ describe.skipIf(executablePath === undefined)(
         await page.close();
       },
     );
+
+    it('says for each protocol what was not checked, and counts each thing in one way', async () => {
+      const outcome = firstTierOutcome();
+      const page = await openReport(outcome);
+      const totals = '3 models, 800 mutants, 1 proof';
+      expect(outcome.text).toContain(totals);
+      expect(await page.locator('#omissions li').allInnerTexts()).toEqual([
+        'Locking: 1 of 2 models; its one proof.',
+        'Leader failover: 2 of 3 models, including its one liveness model. No proof of it ran.',
+        expect.stringContaining(totals),
+      ]);
+      await page.getByRole('link', { name: 'Leader failover' }).click();
+      expect(await page.locator('#p1-omissions').innerText()).toContain('Wide, Elects (liveness)');
+      const text = await page.locator('main').textContent();
+      expect(text).not.toMatch(/\d checks|more characters/);
+      expect(text).toContain('counts these runs as 5 under Locking, and 2 under Leader failover');
+      await page.close();
+    });
+
+    it('groups the gaps by protocol, below the bar, with carets under their code', async () => {
+      const page = await openReport(firstTierOutcome(), 800);
+      await page.locator('nav a[href="#gaps"]').click();
+      await page.locator('#gaps').waitFor();
+      const bar = (await page.locator('nav').boundingBox())!;
+      const heading = (await page.locator('details:has(> #gaps) > summary').boundingBox())!;
+      expect(heading.y).toBeGreaterThanOrEqual(bar.y + bar.height);
+      expect(await page.locator('#gaps .protocol-name').allInnerTexts()).toEqual([
+        'Locking',
+        'Leader failover',
+        'The whole run',
+      ]);
+      expect(await page.evaluate(leftEdgeOf('#gaps .quotation', '^'))).toBe(
+        await page.evaluate(leftEdgeOf('#gaps .quotation', 'W')),
+      );
+      await page.evaluate(
+        `document.querySelectorAll('details').forEach((each) => (each.open = true))`,
+      );
+      expect(await page.evaluate(brokenWords)).toEqual([]);
+      await page.close();
+    });
 
     it('filters mutants by verdict and by text', async () => {
       const page = await openReport(fullOutcome());

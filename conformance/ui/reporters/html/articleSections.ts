@@ -9,7 +9,7 @@ import { modelLabel, type CombinationsFacts } from '../../../results/model/combi
 import { countsSummary, runsSummary } from '../../../report/text/harnessText.ts';
 import { constantText, obligationCounts, suggestionText } from '../../../report/text/proofText.ts';
 import { obligationTitle } from '../../../checks/prove/proofSummary.ts';
-import type { ProofView } from '../../../report/views/reportPage.ts';
+import type { HarnessView, ProofView } from '../../../report/views/reportPage.ts';
 import type { HistoryView } from '../../../results/history/evidence.ts';
 import type { GeneratedModel, TupleCoverage } from '../../../results/schemas/combinationsReport.ts';
 import type { ObligationReport } from '../../../results/schemas/proveReport.ts';
@@ -131,18 +131,18 @@ function deviationList({ deviations }: HarnessFacts): Markup {
   return markup`<details><summary>Behaviours not followed to their end: ${deviations.length}</summary>${table(['Behaviour', 'Step', 'Action', 'Reason'], rows)}</details>`;
 }
 
-function harnessArticle(report: HarnessFacts): Markup {
-  const { counts, histories } = report;
+function harnessArticle(report: HarnessView): Markup {
+  const { counts, histories, division } = report;
   const covered = countsSummary({
     ...counts,
     ...(histories && { 'histories checked': histories }),
   });
   return markup`<article><h3>${report.name} ${badge(report.verdict)} <span class="muted">${runsSummary(report)}</span></h3>
-${covered && markup`<p>Covered: ${covered}</p>`}${deviationList(report)}</article>\n`;
+${division && markup`<p>${division}</p>`}${covered && markup`<p>Covered: ${covered}</p>`}${deviationList(report)}</article>\n`;
 }
 
 /** Shows each harness's runs, their coverage, and the behaviours that the system did not follow. */
-export function harnessSection(reports: readonly HarnessFacts[]): Section {
+export function harnessSection(reports: readonly HarnessView[]): Section {
   const [pieces, count] = [reports.map(harnessArticle), reports.length];
   return { id: 'harnesses', title: 'Whole system', count, pieces, pluralNoun: 'harnesses' };
 }

@@ -1,4 +1,6 @@
 /** The sections of the HTML report that say what a run established, and what it did not. */
+import { h } from 'preact';
+import { renderToString } from 'preact-render-to-string';
 import { preventsPass } from '../../../base/verdict/conclude.ts';
 import type { Gap } from '../../../base/verdict/findings.ts';
 import {
@@ -7,7 +9,9 @@ import {
   gapSentence,
   type Concluded,
 } from '../../../report/text/conclusionText.ts';
-import { markup, truncateText, type Markup } from '../../../report/viewer/markup.ts';
+import { Markup, markup, noMarkup, truncateText } from '../../../report/viewer/markup.ts';
+import { QuotingText } from '../../../report/viewer/quotingText.tsx';
+import type { ProtocolView } from '../../../report/views/reportPage.ts';
 import type { Section } from './section.ts';
 import { sourceSections } from './sourceSection.ts';
 import { badge, table } from './tables.ts';
@@ -17,9 +21,12 @@ const textMax = 4_000;
 /** A longer list starts collapsed, unless it explains why the run did not pass. */
 const expandedRowsMax = 12;
 
-export function conclusionSections(report: Concluded): Section[] {
+export function conclusionSections(
+  report: Concluded,
+  protocols: readonly ProtocolView[] = [],
+): Section[] {
   return [
-    ...gapSections(report),
+    ...gapSections(report, protocols),
     ...baselineSections(report),
     ...establishedSections(report),
     ...sourceSections(report.code),
@@ -53,7 +60,25 @@ function establishedSections(report: Concluded): Section[] {
   ];
 }
 
-function gapSections({ gaps = [], strict = false }: Concluded): Section[] {
+/** With several protocols, the first row of each has a heading. */
+function gapRows(
+  { gaps = [], strict = false }: Concluded,
+  protocols: readonly ProtocolView[],
+): Markup[] {
+  if (protocols.length < 2) return gaps.map((gap) => gapRow(gap, strict));
+  const groups = Map.groupBy(gaps, ({ subject = '' }) =>
+    protocols.find(({ subjects }) => subjects.includes(subject)),
+  );
+  return [...protocols, undefined].flatMap((protocol) => {
+    const heading = markup`<tr><th scope="rowgroup" colspan="3" class="protocol-name">${protocol?.title ?? 'The whole run'}</th></tr>`;
+    return (groups.get(protocol) ?? []).map(
+      (gap, index) => markup`${index === 0 ? heading : noMarkup}${gapRow(gap, strict)}`,
+    );
+  });
+}
+
+function gapSections(report: Concluded, protocols: readonly ProtocolView[]): Section[] {
+  const { gaps = [] } = report;
   if (gaps.length === 0) return [];
   const isSettled = gaps.every(({ accepted }) => accepted !== undefined);
   return [
@@ -61,7 +86,7 @@ function gapSections({ gaps = [], strict = false }: Concluded): Section[] {
       id: 'gaps',
       title: 'Gaps',
       count: gaps.length,
-      pieces: gaps.map((gap) => gapRow(gap, strict)),
+      pieces: gapRows(report, protocols),
       frame: (rows) => table(['Gap', 'Status', 'What was not established'], rows, 'conclusion'),
       pluralNoun: 'gaps',
       ...(isSettled && gaps.length > expandedRowsMax && { isCollapsed: true }),
@@ -72,7 +97,8 @@ function gapSections({ gaps = [], strict = false }: Concluded): Section[] {
 function gapRow(gap: Gap, strict: boolean): Markup {
   const unaccepted = gap.isNote ? 'note' : 'open';
   const settlement = gap.accepted === undefined ? unaccepted : 'accepted';
+  const sentence = h(QuotingText, { text: truncateText(gapSentence(gap), textMax) });
   return markup`<tr><th scope="row" class="code">${gap.id}</th><td>${preventsPass(gap, strict) ? badge('unknown') : badge('skipped', settlement)}</td>
-<td><div class="lines">${truncateText(gapSentence(gap), textMax)}</div><div class="lines muted">${truncateText(gapAdvice(gap), textMax)}</div></td></tr>
+<td>${Markup.trusted(renderToString(sentence))}<div class="lines muted">${truncateText(gapAdvice(gap), textMax)}</div></td></tr>
 `;
 }

@@ -16,6 +16,7 @@ import { pageOf, shownCases } from '../shownCases.ts';
 import { browserScript } from '../../../report/viewer/browserScript.ts';
 import { InlineScript, scriptHash } from '../../../report/viewer/pageShell.tsx';
 import type { Outcome } from '../../../report/outcomes/outcome.ts';
+import { leftOutGroup } from '../../../report/outcomes/verifyCases.ts';
 import type { Overview, PageSections, ReportPage } from '../../../report/views/reportPage.ts';
 import {
   combinationsSection,
@@ -166,11 +167,21 @@ async function overviewLayout(
   outcome: Outcome,
 ): Promise<Layout> {
   const failures = failureSections(page, outcome);
-  const notes = [...optionalSection(notChecked, omissionSection), ...warningSections(outcome)];
-  const conclusion = conclusionSections(outcome.report);
+  const density = protocols.length > roomyProtocolsMax ? 'dense' : 'roomy';
+  const ofProtocols = protocols.flatMap(({ title, unchecked }) =>
+    unchecked && density === 'roomy' ? { text: `${title}: ${unchecked}` } : [],
+  );
+  const notes = [
+    ...optionalSection([...ofProtocols, ...notChecked], omissionSection),
+    ...warningSections(outcome),
+  ];
+  const conclusion = conclusionSections(outcome.report, protocols);
   const details: Section[][] = [];
-  for (const [index, { sections: parts }] of protocols.entries()) {
+  for (const [index, { sections: parts, unchecked, omissions }] of protocols.entries()) {
     const id = protocolId(index);
+    const omitted = unchecked
+      ? [omissionSection([{ text: `In all: ${unchecked}` }, ...omissions])]
+      : [];
     const sections = [
       ...(await resultSections(parts, id)),
       ...optionalSection(parts.counterexamples, (list) => ({
@@ -178,10 +189,19 @@ async function overviewLayout(
         title: 'Expected counterexamples',
       })),
     ];
-    details.push(sections.map((each, i) => ({ ...each, scope: id, isCollapsed: i > 0 })));
+    details.push(
+      [...omitted, ...sections].map((each, i) => ({
+        ...each,
+        scope: id,
+        isCollapsed: i > omitted.length,
+      })),
+    );
   }
+  // What the run left out is listed under its protocol, and counted only in the overview.
   const otherCases = optionalSection(
-    shownCases(outcome).filter(({ verdict }) => verdict !== 'passed'),
+    shownCases(outcome).filter(
+      ({ group, verdict }) => verdict !== 'passed' && group !== leftOutGroup,
+    ),
     (list) => ({
       ...caseSection(list),
       title: list.every(({ verdict }) => verdict === 'skipped')
@@ -190,7 +210,6 @@ async function overviewLayout(
       isCollapsed: true,
     }),
   );
-  const density = protocols.length > roomyProtocolsMax ? 'dense' : 'roomy';
   const picture = sample && sampleFigure(sample, sampleWidths[density]);
   const scopeBadges = scope.map((text) => markup`<span class="badge warn">${text}</span>`);
   const overviewLink = { id: 'overview', title: 'Protocols', count: protocols.length };

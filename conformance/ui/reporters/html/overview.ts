@@ -90,8 +90,8 @@ ${rows}</tbody></table>`;
 
 function omissionItem({ text, command, note }: Omission): Markup {
   const commandMarkup = command && markup` Run <code>${command}</code>`;
-  const noteMarkup = note && markup`<span class="path">${truncateText(note, textMax)}</span>`;
-  return markup`<li>${truncateText(text, textMax)}${commandMarkup}${noteMarkup}</li>\n`;
+  const noteMarkup = note && markup`<span class="path">${note}</span>`;
+  return markup`<li>${text}${commandMarkup}${noteMarkup}</li>\n`;
 }
 
 export function omissionSection(omissions: readonly Omission[]): Section {

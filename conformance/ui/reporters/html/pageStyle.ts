@@ -35,7 +35,7 @@ section{padding:2.5rem 0 0}
 article{border:1px solid var(--line);border-radius:10px;padding:1.25rem 1.25rem 1rem;margin:0 0 1.25rem}
 html:not(.js) .controls,html:not(.js) .filters{display:none}
 .more{margin:-.4rem 0 .9rem}
-.cause{margin:0 0 1rem;border-left:3px solid var(--bad)}
+.cause{white-space:pre;margin:0 0 1rem;border-left:3px solid var(--bad)}
 details{margin:.5rem 0 0}summary{cursor:pointer;color:var(--muted);font-size:.9rem}
 footer{color:var(--muted);font-size:.85rem;padding-block:3rem 2rem}
 `;
@@ -43,7 +43,7 @@ footer{color:var(--muted);font-size:.85rem;padding-block:3rem 2rem}
 const tables = `
 .scroll{overflow-x:auto}
 table{border-collapse:collapse;width:100%;font-size:.92rem}.models,.mutants,.cases{min-width:40rem}
-th,td{text-align:left;vertical-align:top;padding:.5rem .9rem .5rem 0;border-bottom:1px solid var(--line);overflow-wrap:anywhere;min-width:4rem}
+th,td{text-align:left;vertical-align:top;padding:.5rem .9rem .5rem 0;border-bottom:1px solid var(--line);overflow-wrap:break-word;min-width:4rem}
 thead th{color:var(--muted);font-weight:500;font-size:.8rem;white-space:nowrap;overflow-wrap:normal;padding-top:0}
 tbody th{font-weight:550}tbody tr:last-child>*{border-bottom:0}
 td.n,td.n+td.n{text-align:right;font-variant-numeric:tabular-nums;white-space:nowrap}
@@ -57,7 +57,8 @@ td.wide{width:34%;min-width:6rem;vertical-align:middle}
 .bar .whole{fill:var(--line)}.bar .share{fill:var(--accent)}
 .groups{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,26rem),1fr));gap:1.75rem 3rem}
 .path{display:block;color:var(--muted);font-size:.85em}.why{color:var(--muted)}
-.lines{white-space:pre-wrap}.conclusion td div+div{margin-top:.2rem}
+.conclusion .protocol-name{padding-top:1.2rem;font-size:1rem;font-weight:650}.conclusion .code{white-space:nowrap}
+.quotation{padding:.4rem .6rem}.conclusion td div+div{margin-top:.2rem}
 .mutants td:nth-child(3){min-width:14rem}.mutants td:nth-child(5){min-width:12rem}
 .proof{width:auto;border-collapse:separate;border-spacing:3px;margin-top:1rem}
 .proof th,.proof td{border:0;padding:.2rem;min-width:2.1rem;text-align:center;vertical-align:middle;white-space:nowrap;border-radius:4px}
@@ -68,11 +69,11 @@ td.wide{width:34%;min-width:6rem;vertical-align:middle}
 .score{display:flex;align-items:center;gap:1rem;max-width:32rem}.score span{white-space:nowrap;color:var(--muted)}
 .problems{margin:0;padding:0;list-style:none;display:grid;gap:.75rem}
 .problems li{border-left:3px solid var(--bad);padding:.1rem 0 .1rem 1rem;min-width:0}
-#warnings li{border-color:var(--warn)}#omissions li{border-color:var(--muted)}
+#warnings li{border-color:var(--warn)}[data-section=omissions] li{border-color:var(--muted)}
 .problems details{margin:0}.problems .first{color:var(--ink);font-size:1rem;margin:0;font-weight:550;overflow-wrap:anywhere}
 @media (max-width:40rem){.mutants,.cases{min-width:0}.mutants thead,.cases thead,.cases td.n{display:none}
 .mutants tr,.cases tr{display:block;padding:.6rem 0;border-bottom:1px solid var(--line)}
-.mutants td,.cases td,.mutants th,.cases th{display:block;border:0;padding:.1rem 0;min-width:0}.mutants td:empty,.cases td:empty{display:none}
+.mutants td,.cases td,.mutants th,.cases th{display:block;overflow-wrap:anywhere;border:0;padding:.1rem 0;min-width:0}.mutants td:empty,.cases td:empty{display:none}
 .cases td:first-child,.cases td:first-child+td{display:inline-block;padding-right:.6rem}}
 `;
 
@@ -115,7 +116,7 @@ a{color:var(--accent)}
 #details>h2{font-size:1rem;margin:0 0 .3rem}#details>details{margin:0;border-top:1px solid var(--line)}
 #details>details>summary,.part>summary{padding:.45rem 0;color:var(--ink);font-size:.95rem;font-weight:550;overflow-wrap:anywhere}
 .protocol>div{padding:0 0 1rem 1.1rem;scroll-margin-top:2.5rem}.protocol>div>.facts{margin:.25rem 0 .75rem;font-size:.9rem}
-.part{margin:0}.part>div{padding:.25rem 0 1rem}
+.part{margin:0}.part>div{padding:.25rem 0 1rem;scroll-margin-top:2.5rem}
 `;
 
 const articles = `

@@ -124,8 +124,7 @@ export function mutantSection(mutants: readonly MutantView[]): Section {
 <input type="search" placeholder="Find" aria-label="Find mutants by text"></div>
 <p class="score">${bar(killed, whole)}<span>${killed} of ${whole} killed</span></p>
 ${table(head, rows, 'mutants')}`;
-  const count = mutants.length;
-  return { id: 'mutants', title: 'Mutants', count, pieces, frame, pluralNoun: 'mutants' };
+  return { id: 'mutants', title: 'Mutants', count: whole, pieces, frame, pluralNoun: 'mutants' };
 }
 
 export function caseSection(cases: readonly ShownCase[]): Section {

@@ -271,6 +271,7 @@ it('skips combinations with --checker tlc, because the engine searches them', ()
   expect(tasks.map(({ task }) => task.name)).not.toContain('Generated');
   expect(skipped).toContainEqual({
     what: 'Generated',
+    room: 'locks',
     reason: '--checker tlc: TLC cannot check generated models',
   });
 });
@@ -315,4 +316,11 @@ describe('shards', () => {
   it('cannot outnumber the checks', () => {
     expect(() => namesIn({ index: 0, count: 99 })).toThrow('cannot be divided into 99 shards');
   });
+});
+
+it('says of each model that it skips to which spec directory it belongs', () => {
+  const { skipped } = plan(project, { tier: 'fast', java: true });
+  expect(skipped.filter(({ kind }) => kind !== undefined)).toMatchObject([
+    { what: 'Huge', room: 'locks', kind: 'model', cause: 'tier' },
+  ]);
 });
