@@ -17,8 +17,8 @@ const files = scripts.explore.split(' ').filter((word) => word.endsWith('.json')
 /** For each scenario's title, the TLA+ conditions that must all hold in its last state. */
 const goals = Object.entries({
   'Leader failover': [
-    '~alive["r1"]',
-    'Serving("r2")',
+    '~alive["a"]',
+    'Serving("b")',
     'calls["put1"].status = "ok"',
     'calls["read1"].value = "put1"',
   ],
