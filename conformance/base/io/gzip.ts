@@ -26,6 +26,12 @@ export function readDecompressed(path: string, name = path): Buffer {
   }
 }
 
+/** Decompresses what the first bytes of a gzipped file hold. */
+export function gunzipHead(head: Buffer): Buffer {
+  const { constants, gunzipSync } = process.getBuiltinModule('node:zlib');
+  return gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH });
+}
+
 export async function* gunzipChunks(
   source: AsyncIterable<Buffer>,
   name: string,

@@ -13,7 +13,7 @@ import { nearestConfig } from '../../base/io/configNames.ts';
 import { isFile } from '../../base/io/isFile.ts';
 import { readHead } from '../../base/io/readHead.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
-import { isGzip, readDecompressed } from '../../base/io/gzip.ts';
+import { gunzipHead, isGzip, readDecompressed } from '../../base/io/gzip.ts';
 import { decodeText, NotUtf8Error, rejectUtf16 } from '../../base/io/utf8.ts';
 import { cfgStem } from '../../tla/tlc/cfgText.ts';
 import type { FlagModelRequest } from './flagModel/modelFlags.ts';
@@ -127,9 +127,11 @@ function readMetadata(file: string, cwd: string): Record<string, unknown> | unde
   if (!isFile(path)) return undefined;
   try {
     // A program's log may be huge, so it is not read whole.
-    const head = readHead(path, headBytes);
-    if (!isGzip(head)) rejectUtf16(head, file);
-    if (!isGzip(head) && !head.includes('"cfg"')) return undefined;
+    const stored = readHead(path, headBytes);
+    const head = isGzip(stored) ? gunzipHead(stored) : stored;
+    rejectUtf16(head, file);
+    const isTraceOfStates = head.includes('"#meta"') || head.includes('"bisim.trace.');
+    if (!isTraceOfStates || !head.includes('"cfg"')) return undefined;
     const text = decodeText(readDecompressed(path, file), file);
     const isNdjson = /^\s*\{\s*"format"/.test(text);
     return headerSchema.safeParse(JSON.parse(isNdjson ? text.split('\n', 1)[0]! : text)).data;

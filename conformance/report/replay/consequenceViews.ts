@@ -17,7 +17,11 @@ export function consequenceViews({ detail, origin }: Problem): BehaviourView[] {
   return views.map((view) => ({ ...view, origin }));
 }
 
-function pathView({ initial, path }: CodePath, title: string, lines: string[]): BehaviourView {
+function pathView(
+  { initial, path, divergesAt }: CodePath,
+  title: string,
+  lines: string[],
+): BehaviourView {
   const steps = [
     { state: initial },
     ...path.map(({ action, args, state }) => ({ action, args, state })),
@@ -26,6 +30,9 @@ function pathView({ initial, path }: CodePath, title: string, lines: string[]): 
     title,
     reason: [title, ...lines].join('\n'),
     hasSummaryInTitle: true,
-    steps: toStepViews(steps),
+    steps: toStepViews(steps).map((step, i) =>
+      i + 1 === divergesAt ? { ...step, problem: 'The spec does not allow this step.' } : step,
+    ),
+    modelSteps: steps,
   };
 }

@@ -24,6 +24,7 @@ export function rejectionView({
     ...callOf(event, event ? matched + 1 : 0),
     state: { ...state, ...recordedValues },
     changed: Object.keys(recordedValues),
+    problem: 'The spec rejects the run here.',
   };
   const reason = rejectionLines(rejection).join('\n');
   return { title: trace, reason, falseGuard, steps: [...before, rejectedStep], modelSteps };

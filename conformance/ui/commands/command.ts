@@ -18,6 +18,7 @@ import { checkReporters, parseReporter, printOutcome } from '../reporters/report
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
 import type { FlagsOf } from './options.ts';
 import { onTerminationSignal } from '../../base/io/signals.ts';
+import { explorable } from './explorable.ts';
 import type { FlagModelRequest } from '../../project/config/flagModel/modelFlags.ts';
 import { nextTurn } from '../../base/runtime/realTimers.ts';
 import { StrayErrors } from '../../base/userCode/strayErrors.ts';
@@ -192,11 +193,8 @@ async function runCommand(
     if (ownsProcess && isFinalPass) await pendingTimers(signal);
     const uncaught = await strayErrors.take();
     if (uncaught !== undefined && outcome.exitCode !== exitCodes.violation) throw uncaught;
-    const drawn = reporters.some(({ kind }) => kind === 'html')
-      ? await addAccounts(outcome, signal, flags)
-      : outcome;
-    const explorable = await addExploreCommands(drawn);
-    process.exitCode = await printOutcome(explorable, reporters, sinks(), { ...flags, isWatching });
+    const shown = await explorable(outcome, flags, { cwd: process.cwd(), environment, signal });
+    process.exitCode = await printOutcome(shown, reporters, sinks(), { ...flags, isWatching });
     if (outcome.keepRunning === undefined) return;
     await outcome.keepRunning();
     if (strayError !== undefined) throw strayError;
@@ -210,22 +208,6 @@ async function runCommand(
     strayErrors.stop();
     if (ownsProcess) endProcess(strayError, watcherLink?.output ?? process.stderr);
   }
-}
-
-async function addAccounts(outcome: Outcome, signal: AbortSignal, flags: object): Promise<Outcome> {
-  if (outcome.page === undefined || signal.aborted) return outcome;
-  const { withAccounts } = await import('../explore/results/reportAccounts.ts');
-  const { jar }: { readonly jar?: string } = flags;
-  return {
-    ...outcome,
-    page: await withAccounts(outcome.page, { cwd: process.cwd(), signal, jar }),
-  };
-}
-
-async function addExploreCommands(outcome: Outcome): Promise<Outcome> {
-  if (!outcome.page?.counterexamples?.length) return outcome;
-  const { withExploreCommands } = await import('../explore/results/exploreCommands.ts');
-  return withExploreCommands(outcome, { cwd: process.cwd(), environment: process.env });
 }
 
 const commandsThatRunUserCode = new Set([

@@ -15,7 +15,7 @@ import { exportXml } from '../../../tla/spec/loadSpec.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { WatchedFiles } from '../../../base/io/watchedFiles.ts';
 import type { CheckFlags } from '../check.ts';
-import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
+import { explorable } from '../explorable.ts';
 import { reportingFlagModels } from '../flagModels.ts';
 import { resultOf, watchCommand } from '../watch/watchCommand.ts';
 import type { RunResult, WatchContext, WatchedRun } from '../watch/watchCommand.ts';
@@ -46,7 +46,7 @@ export async function runWatch(
     const outcome = await reportingFlagModels(each.cwd, each.modelFlags, (modelFlags) =>
       check({ ...each, modelFlags }),
     )
-      .then((checked) => withExploreCommands(checked, each))
+      .then((checked) => explorable(checked, flags, each))
       .catch((error: unknown) => errorOutcome(taskError('check', error), flags.debug));
     return resultOf(outcome, { flags }, each);
   };

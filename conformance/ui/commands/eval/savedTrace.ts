@@ -9,12 +9,11 @@ import { requireFile } from '../../../project/config/specFiles.ts';
 import { flagsOf, traceModel } from '../../../project/config/traceModel.ts';
 import { constantsOf } from '../../../project/recording/stateRecording.ts';
 import { traceToBehaviourView } from '../../../report/views/behaviourView.ts';
-import { readItf } from '../../../tla/graph/traces/itf.ts';
 import { readNdjsonTrace } from '../../../tla/graph/traces/ndjsonTrace.ts';
 import type { NamedTrace } from '../../../tla/graph/traces/traceFile.ts';
 import type { StateText } from '../../../tla/value/stepText.ts';
 import { canonicalText } from '../../../tla/value/table.ts';
-import { readResultFile } from '../../explore/results/readResultFile.ts';
+import { readResultFile, type TraceText } from '../../explore/results/readResultFile.ts';
 import { unpackSteps } from '../../explore/results/savedSteps.ts';
 
 export interface TraceStates {
@@ -64,14 +63,14 @@ function modelOf({ facts }: NamedTrace, file: string, cwd: string): Omit<SavedTr
 export function readSavedTrace(file: string, cwd: string): SavedTrace {
   const advice = 'Save one with bisim check --save DIR.';
   const path = requireFile(resolve(cwd, file), 'trace', advice);
-  const fromText = (read: typeof readItf, text: string): SavedTrace => ({
+  const fromText = (read: TraceText['read'], text: string): SavedTrace => ({
     ...modelOf(read(text, { file }), file, cwd),
     read: (names) => contentsOf(read(text, { file, ...names }), file, names.constants),
   });
   if (/\.(ndjson|jsonl)(\.gz)?$/.test(file))
     return fromText(readNdjsonTrace, decodeText(readDecompressed(path, file), file));
   const result = readResultFile(file, cwd);
-  if ('itf' in result) return fromText(readItf, result.itf);
+  if ('read' in result) return fromText(result.read, result.text);
   if ('cluster' in result)
     throw new UsageError(
       'bad-result',

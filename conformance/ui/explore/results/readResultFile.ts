@@ -1,6 +1,6 @@
 // Reads a file that `bisim explore` was asked to open: a scenario (a saved list of steps with its
-// model), a command's JSON report, or a trace in the Informal Trace Format (ITF). Nothing in the
-// file is trusted.
+// model), a command's JSON report, or a trace in the Informal Trace Format (ITF) or NDJSON.
+// Nothing in the file is trusted.
 
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -16,11 +16,19 @@ import type { ScheduleReport } from '../../../results/schemas/schedule.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import { readDecompressed } from '../../../base/io/gzip.ts';
 import { decodeText } from '../../../base/io/utf8.ts';
+import { readItf } from '../../../tla/graph/traces/itf.ts';
+import { readNdjsonTrace } from '../../../tla/graph/traces/ndjsonTrace.ts';
 import { ValueTable } from '../../../tla/value/table.ts';
 import { ValueError } from '../../../tla/value/valueError.ts';
 
+/** It is parsed only once its model values are known. */
+export interface TraceText {
+  readonly text: string;
+  readonly read: typeof readItf;
+}
+
 export type ResultFile =
-  | { readonly itf: string }
+  | TraceText
   | { readonly cluster: FuzzReport }
   | { readonly scenarios: readonly SavedScenario[]; readonly directory: string };
 
@@ -43,9 +51,10 @@ export function readResultFile(file: string, cwd: string): ResultFile {
   const path = requireFile(resolve(cwd, file), 'result', missingFileAdvice);
   if (statSync(path).size > bytesMax) throwBadResult(file, `is larger than ${bytesMax >> 20} MB`);
   const text = decodeText(readDecompressed(path, file), file);
+  if (/^\s*\{\s*"format":\s*"bisim\.trace\./.test(text)) return { text, read: readNdjsonTrace };
   const json = parseObject(text, file);
   const { schema } = json;
-  if (schema === undefined && 'states' in json) return { itf: text };
+  if (schema === undefined && 'states' in json) return { text, read: readItf };
   if (typeof schema !== 'string' || !schema.startsWith('bisim.'))
     throwBadResult(file, 'is not a bisim result');
   if (schema.startsWith('bisim.schedule.')) {

@@ -1,5 +1,6 @@
 // Converts a trace file to a path that the explorer can import. `model/pathItf.ts` does the reverse.
 
+import { parseSavedFailure } from '../../../checks/saved/savedFailure.ts';
 import { traceToBehaviourView } from '../../../report/views/behaviourView.ts';
 import type { NamedStep, NamedTrace } from '../../../tla/graph/traces/traceFile.ts';
 import type { GivenStep, Scenario } from '../model/importedPath.ts';
@@ -13,10 +14,16 @@ function argumentNames(step: NamedStep | undefined): string[] {
   return [...step.args.keys()];
 }
 
-export function pathOfTrace(trace: NamedTrace): Omit<Scenario, 'title'> {
-  const { description = '', firstState, bisim: replayFailure } = trace.facts;
-  const isFailureOfReplay = replayFailure !== undefined && description !== '';
-  const problem = trace.facts['problem'] ?? (isFailureOfReplay && `Saved failure: ${description}.`);
+/** A failure of a replay ends before its forbidden call, so nothing in its states shows the problem. */
+function problemOf({ facts }: NamedTrace, file: string): string | undefined {
+  const failure = parseSavedFailure(facts, file);
+  if (failure === undefined || failure.allowedStates !== undefined) return facts['problem'];
+  return `Saved failure: ${facts['description'] ?? failure.kind}.`;
+}
+
+export function pathOfTrace(trace: NamedTrace, file: string): Omit<Scenario, 'title'> {
+  const { description = '', firstState } = trace.facts;
+  const problem = problemOf(trace, file);
   const view = traceToBehaviourView(trace, { title: '', reason: description });
   const steps = view.steps.map(({ action, args, state }, i): GivenStep => {
     const names = argumentNames(trace.named[i - 1]);

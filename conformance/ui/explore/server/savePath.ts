@@ -6,6 +6,8 @@ import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'nod
 import { projectRoot } from '../../../project/config/specFiles.ts';
 import { writeNewFile } from '../../../base/io/writeNewFile.ts';
 import { withChecksum } from '../../../checks/saved/checksum.ts';
+import { parseSavedFailure, requiredSteps } from '../../../checks/saved/savedFailure.ts';
+import { readItf } from '../../../tla/graph/traces/itf.ts';
 import type { ExplorerApi, NodeId } from '../api.ts';
 import {
   bindingReference,
@@ -87,14 +89,22 @@ async function generateTest(
   const reason = (await explorer.view({ node })).code?.error;
   if (reason && (await explorer.importPath({ steps })).steps.every(({ problem }) => !problem))
     throw new Error(`This path cannot be a test: ${reason}. Save it up to an earlier step.`);
+  const json = explorer.itf(node);
+  requireReplayable(json);
   const optionsWithSeed = { ...options, ...(seed !== undefined && { seed }) };
   return codeTest({
     command: 'explore',
     title,
     code,
-    json: explorer.itf(node),
+    json,
     options: optionsWithSeed,
   });
+}
+
+/** Throws what a test of this trace would throw on every run. */
+function requireReplayable(json: string): void {
+  const trace = readItf(json);
+  requiredSteps(trace, parseSavedFailure(trace.facts, 'This path'), 'This path');
 }
 
 /** Resolves symbolic links in the part of the path that exists. Throws for a dangling link. */
