@@ -11,17 +11,19 @@ import {
   type Program,
 } from '../../tla/engine/entry/programs.ts';
 import { divergenceAlongTrace } from '../../tla/transitions/divergence.ts';
-import type { CheckContext } from './checkTypes.ts';
+import type { CheckContext, ModelCheckOptions } from './checkTypes.ts';
 import { formatDivergence, type TlcRequest } from './divergence.ts';
 import { isModelProblem, modelSource } from './engineSearch.ts';
 import type { SearchResult } from './searchResult.ts';
+
+type Request = TlcRequest & Pick<ModelCheckOptions, 'mode'>;
 
 const timeoutMs = 30_000;
 
 export async function refuteViolation(
   search: SearchResult,
   context: CheckContext,
-  request: Omit<TlcRequest, keyof Limits>,
+  request: Omit<Request, keyof Limits>,
 ): Promise<SearchResult> {
   const { view, symmetry, alias, postcondition } = context.model.cfg;
   // The states of such a trace need not be successors of each other, or need not be whole.
@@ -46,7 +48,7 @@ export async function refuteViolation(
 async function findReason(
   search: SearchResult,
   program: Program,
-  request: TlcRequest,
+  request: Request,
 ): Promise<string | undefined> {
   const { kind, property, trace = [], depth } = search;
   if (kind === 'assume') {
