@@ -171,11 +171,22 @@ describe('the inputs and outputs of Porcupine', () => {
   ])('give %s if a cas omits its flag, and a read then returns %j', async (verdict, Value) => {
     const cas = { Op: 'cas', Key: 'a', From: 'other', To: 'y' };
     const history = marshal([
-      [put, {}],
+      [{ ...put, Value: 'w' }, {}],
+      [{ ...cas, From: 'w', To: 'x' }, { Ok: true }],
       [cas, {}],
       [get, { Value }],
     ]);
     expect(await verdictOf(history)).toBe(verdict);
+    await expect(check(history.toSpliced(1, 1))).rejects.toThrow('may mean false or no result');
+  });
+
+  it('do not omit a zero that another read shows', async () => {
+    const history = marshal([
+      [{ ...put, Value: '' }, {}],
+      [get, { Value: '' }],
+      [get, {}],
+    ]);
+    expect((await check(history, { init: null })).verdict).toBe('violation');
   });
 
   it('may omit a zero that was written', async () => {
