@@ -24,6 +24,7 @@ export function uncheckedSummary(skips: Skips, { models, proofs }: Checks): stri
   const modelCount = countOf(skips, 'model', 'liveness');
   const livenessCount = countOf(skips, 'liveness');
   const proofCount = countOf(skips, 'proof');
+  const mutantCount = countOf(skips, 'mutant');
   const otherCount = countOf(skips, undefined);
   const livenessRuns = ran.filter(({ mode }) => mode === 'liveness').length;
   const liveness =
@@ -33,6 +34,7 @@ export function uncheckedSummary(skips: Skips, { models, proofs }: Checks): stri
   const parts = [
     modelCount > 0 && shareOf(modelCount, ran.length, 'model') + liveness,
     proofCount > 0 && shareOf(proofCount, proofs.length, 'proof'),
+    mutantCount > 0 && counted(mutantCount, 'mutant'),
     otherCount > 0 && counted(otherCount, 'other check'),
   ];
   const unproved = proofs.length + proofCount === 0 ? ' No proof of it ran.' : '';
@@ -41,7 +43,7 @@ export function uncheckedSummary(skips: Skips, { models, proofs }: Checks): stri
 
 /** Names each skipped check, under its reason. */
 export function skipLists(skips: Skips): Omission[] {
-  const labels = { model: '', liveness: ' (liveness)', proof: ' (proof)' };
+  const labels = { model: '', liveness: ' (liveness)', proof: ' (proof)', mutant: '' };
   return [...Map.groupBy(skips, ({ reason }) => reason)].map(([reason, group]) => ({
     text: reason,
     note: group.map(({ what, kind = 'model' }) => what + labels[kind]).join(', '),

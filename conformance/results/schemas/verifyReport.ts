@@ -299,10 +299,10 @@ export const verifyReportSchema = z.object({
     z.object({
       what: z.string(),
       reason: z.string(),
-      /** Its spec directory. Absent for a mutant, which is skipped with its model or proof. */
+      /** Its spec directory. Absent for the mutant of a proof, which is skipped with it. */
       room: z.string().optional(),
       /** Absent for a part of a check, or a check of another kind. `liveness` is a model of that mode. */
-      kind: z.enum(['model', 'liveness', 'proof']).optional(),
+      kind: z.enum(['model', 'liveness', 'proof', 'mutant']).optional(),
       /** The flag that left the check out, with `unchanged` for `--changed`. Absent if it could not run. */
       cause: z.enum(['tier', 'only', 'shard', 'unchanged']).optional(),
       /** Whether an earlier run made this check, and recorded its result with the graph. */
