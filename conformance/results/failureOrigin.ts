@@ -36,8 +36,7 @@ export function traceModelOf(origin: FailureOrigin, cwd: string): TraceModel {
     flags,
     settings: {
       libraries: own.length > 0 ? own : undefined,
-      // Traces with the default seed must be of the same model as those that need no seed.
-      seed: seed === 1 ? undefined : seed,
+      seed,
       constants,
       invariants,
       isUnconstrained,

@@ -47,7 +47,7 @@ export const isTraceName = (word: string): boolean =>
 const identityOf = ({ cfg, flags, settings }: TraceModel): unknown => ({
   cfg,
   flags,
-  settings: { ...settings, libraries: undefined },
+  settings: { ...settings, libraries: undefined, seed: undefined },
 });
 
 /** Undefined unless all files name the same model of the project. */
@@ -80,17 +80,41 @@ export async function savedModelOf(
   return first;
 }
 
+/** The one value that the traces have for a setting of the run, which `flag` would give instead. */
+function agreed<T>(values: readonly T[], flag: string): T | undefined {
+  const [first] = values;
+  if (values.every((each) => isDeepStrictEqual(each, first))) return first;
+  throw new UsageError(
+    'arguments',
+    `the traces were saved with different values of ${flag}, and a run has only one`,
+    `Give each trace a command of its own, or pass ${flag}.`,
+  );
+}
+
+/** Only a failure of code has a seed. Under another, that code may make other choices. */
+export const seedOfTraces = (files: readonly string[], cwd: string): number | undefined =>
+  agreed(
+    files.flatMap((file) => readModel(file, cwd)?.settings.seed ?? []),
+    '--seed',
+  );
+
 /**
- * For a command that names its model. The traces' constants decide which steps exist, so they apply.
- * Their other flags do not, because those would replace the properties that the user expects checked.
+ * For a command that names its model, and gives no constants. Those of the traces decide which steps
+ * exist. Their other flags would replace the properties that the user expects checked.
  */
-export function withConstantsOf(
-  saved: TraceModel | undefined,
+export function withConstantsOfTraces(
+  files: readonly string[],
+  cwd: string,
   request: FlagModelRequest | undefined,
 ): FlagModelRequest | undefined {
-  if (saved === undefined) return request;
-  const { constants: entries = [] } = flagsOf(saved);
-  return { ...request, savedConstants: { cfg: saved.cfg, entries } };
+  if (request?.constants?.length) return request;
+  const saved = files.map((file) => {
+    const model = readModel(file, cwd);
+    const entries = (model && flagsOf(model).constants) ?? [];
+    return entries.length === 0 ? undefined : { cfgName: basename(model!.cfg), entries };
+  });
+  const savedConstants = agreed(saved, '--constant');
+  return savedConstants ? { ...request, savedConstants } : request;
 }
 
 /** Like `modelOfTraces`, but says why there is none. `advice` says how to name the model. */

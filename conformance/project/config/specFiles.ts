@@ -17,7 +17,9 @@ import {
   isNamedAfter,
   readCfgText,
 } from '../../tla/tlc/cfgText.ts';
-import { specBytesMax } from '../../tla/modules/readModule.ts';
+import { moduleNames } from '../../tla/modules/moduleNames.ts';
+import { readModule, specBytesMax } from '../../tla/modules/readModule.ts';
+import { specClosure } from '../../tla/modules/specClosure.ts';
 import { shellWord } from '../../base/text/shellWord.ts';
 import { isGzip } from '../../base/io/gzip.ts';
 import { rejectUtf16 } from '../../base/io/utf8.ts';
@@ -110,7 +112,7 @@ export function projectRoot(from: string): string {
 export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
   const found = await findSpec(request);
   const { module, cfg } = found;
-  const modelFlags = withSavedConstants(request.modelFlags ?? {}, cfg ?? module);
+  const modelFlags = withSavedConstants(request.modelFlags ?? {}, found);
   const name = cfgStem(cfg ?? module);
   const isChanged =
     firstModelFlag(modelFlags) !== undefined || modelFlags.traceValues !== undefined;
@@ -119,10 +121,18 @@ export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
   return { ...found, ...(await buildFlagModel(found, modelFlags)), name };
 }
 
-function withSavedConstants(request: FlagModelRequest, cfg: string): FlagModelRequest {
+function withSavedConstants(request: FlagModelRequest, found: FoundSpec): FlagModelRequest {
   const { savedConstants, constants = [] } = request;
-  if (savedConstants?.cfg !== cfg) return request;
-  return { ...request, constants: [...savedConstants.entries, ...constants] };
+  const { module, cfg = module, libraryPaths } = found;
+  if (savedConstants?.cfgName !== basename(cfg)) return request;
+  // The spec may have lost a constant since the trace was saved.
+  const names = specClosure(module, libraryPaths).files.map((path) =>
+    moduleNames(readModule(path)),
+  );
+  const entries = savedConstants.entries.filter((entry) =>
+    names.some(({ introduced }) => introduced.has(/\w+/.exec(entry)?.[0] ?? '')),
+  );
+  return { ...request, constants: [...entries, ...constants] };
 }
 
 /** Finds the root module and the cfg of a model, however the user has named it. */

@@ -14,8 +14,8 @@ import {
   orWithModelOfTraces,
   otherModelNote,
   requireModelOfTraces,
-  savedModelOf,
-  withConstantsOf,
+  seedOfTraces,
+  withConstantsOfTraces,
 } from '../../project/config/modelOfTraces.ts';
 import { findCode, type NamedCode } from '../../project/config/namedCode.ts';
 import { specFiles } from '../../project/config/specFiles.ts';
@@ -67,11 +67,11 @@ async function replayOne(
   const { config, trace: traces = [] } = given;
   const { cwd } = context;
   if (given.saveTest !== undefined) checkTestFileName(given.saveTest);
-  const saved = await savedModelOf(traces, cwd);
-  const flags = { ...given, seed: given.seed ?? saved?.settings.seed ?? 1 };
-  const modelFlags = withConstantsOf(saved, context.modelFlags);
-  const run = (name: string, cfg: string | undefined): Promise<Outcome> =>
-    replayNamed(name, cfg, flags, { ...context, modelFlags });
+  const flags = { ...given, seed: given.seed ?? seedOfTraces(traces, cwd) ?? 1 };
+  const run = (name: string, cfg: string | undefined): Promise<Outcome> => {
+    const modelFlags = withConstantsOfTraces(traces, cwd, context.modelFlags);
+    return replayNamed(name, cfg, flags, { ...context, modelFlags });
+  };
   if (word === undefined)
     return config === undefined ? replayAlone(flags, context) : run(config, undefined);
   return config === undefined ? orWithModelOfTraces({ word, traces, cwd }, run) : run(word, config);

@@ -15,8 +15,7 @@ import {
   orWithModelOfTraces,
   otherModelNote,
   requireModelOfTraces,
-  savedModelOf,
-  withConstantsOf,
+  withConstantsOfTraces,
 } from '../../project/config/modelOfTraces.ts';
 import { findCode, withCode, type NamedCode } from '../../project/config/namedCode.ts';
 import { orWithConstantsOfTraces } from '../../checks/validate/constantsOfTraces.ts';
@@ -83,16 +82,39 @@ export async function runValidate(
   const traces = isTraceName(word) ? [word, ...files] : files;
   const { config, ...others } = flags;
   if (isTraceName(word) && config === undefined) return validateAlone(traces, flags, context);
-  const modelFlags = withConstantsOf(await savedModelOf(traces, cwd), context.modelFlags);
   const run = (name: string, cfg: string | undefined): Promise<Outcome> =>
-    validateWithConstants(
+    validateAsNamed(
       name,
       traces,
       { ...others, ...(cfg !== undefined && { config: cfg }) },
-      { ...context, modelFlags },
+      context,
     );
   if (config === undefined) return orWithModelOfTraces({ word, traces, cwd }, run);
   return isTraceName(word) ? run(config, undefined) : run(word, config);
+}
+
+/**
+ * A trace must not choose the constants that judge it. But if it fails only for lack of those with
+ * which it was saved, the user may have meant either model.
+ */
+async function validateAsNamed(
+  name: string,
+  traces: readonly string[],
+  flags: Flags,
+  context: Context,
+): Promise<Outcome> {
+  const outcome = await validateWithConstants(name, traces, flags, context);
+  if (outcome.report.verdict !== 'violation') return outcome;
+  const modelFlags = withConstantsOfTraces(traces, context.cwd, context.modelFlags);
+  const entries = modelFlags?.savedConstants?.entries;
+  if (entries === undefined) return outcome;
+  const asSaved = await validateWithConstants(name, traces, flags, { ...context, modelFlags });
+  if (asSaved.report.verdict === 'violation') return outcome;
+  throw new UsageError(
+    'arguments',
+    `the traces violate this model, but not the one with which they were saved: ${entries.join(', ')}`,
+    'To use that one, name only the traces. Otherwise give the values that you mean with --constant.',
+  );
 }
 
 /** Validates traces against the model that they name. */

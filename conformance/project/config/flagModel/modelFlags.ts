@@ -36,9 +36,9 @@ export interface FlagModelRequest extends ModelFlags {
   readonly jar?: string | undefined;
   /** Literal values from the command's traces, by name. They serve the constants that the model lacks. */
   readonly traceValues?: Readonly<Record<string, string>> | undefined;
-  /** The constants with which the command's traces were saved. They apply if the model has this cfg. */
+  /** The constants with which the command's traces were saved. They apply if the cfg has this name. */
   readonly savedConstants?:
-    | { readonly cfg: string; readonly entries: readonly string[] }
+    | { readonly cfgName: string; readonly entries: readonly string[] }
     | undefined;
   /** Whether the command will translate the PlusCal algorithms. */
   readonly translates?: boolean | undefined;

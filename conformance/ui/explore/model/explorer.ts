@@ -91,6 +91,7 @@ export class Explorer implements ExplorerApi {
   readonly #scheduleEnds = new WeakMap<TreeNode, readonly string[]>();
   /** How the imported paths that are infinite continue, by their last nodes. */
   readonly #lassos = new Map<NodeId, ExplorerPath['lasso']>();
+  readonly #failureEnds = new Set<TreeNode>();
   #search: { readonly request: string; readonly run: ExplorerSearch } | undefined;
 
   constructor(private readonly options: ExplorerOptions) {
@@ -311,6 +312,10 @@ export class Explorer implements ExplorerApi {
       throw new Error(
         'A trace cannot hold the schedule of this failure. Save up to an earlier step, or use bisim replay --save.',
       );
+    if (path.some((each) => this.#failureEnds.has(each)))
+      throw new Error(
+        'The trace that you opened holds more of this failure than its steps. Copy that file instead.',
+      );
     return pathItf(path, {
       variables: this.#model.data.variables,
       title: this.options.title,
@@ -373,7 +378,7 @@ export class Explorer implements ExplorerApi {
     return code?.state !== undefined && !code.error && !code.note && !differences;
   }
 
-  #import({ steps, schedule, lasso }: ImportedPath): TreeNode[] {
+  #import({ steps, schedule, lasso, isOfCode }: ImportedPath): TreeNode[] {
     const patterns = steps.map((step, i) => {
       const { value, error } = tryEvaluate(() => patternOf(this.#presenter, step));
       if (value === undefined) throw new Error(`Cannot read state ${i + 1} of the path: ${error}`);
@@ -392,6 +397,7 @@ export class Explorer implements ExplorerApi {
       (_, i) => race && race.state[i] === undefined,
     );
     if (schedule !== undefined) this.#scheduleEnds.set(nodes.at(-1)!, unobserved);
+    if (isOfCode) this.#failureEnds.add(nodes.at(-1)!);
     if (lasso !== undefined) this.#lassos.set(nodes.at(-1)!.id, lasso);
     return nodes;
   }

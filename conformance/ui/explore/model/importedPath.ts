@@ -11,6 +11,8 @@ export interface ImportedPath extends Omit<ExplorerPath, 'steps'> {
   readonly steps: readonly GivenStep[];
   /** The interleaving of calls that led to the failure at the last step. */
   readonly schedule?: ScheduleReport | undefined;
+  /** Set for the saved trace of a failure of code, which holds more than its steps. */
+  readonly isOfCode?: boolean;
 }
 
 /** An imported path that the user can open from the page's menu. */

@@ -64,13 +64,18 @@ async function explorerOf(views: readonly BehaviourView[], context: Context): Pr
 
 async function withAccount(view: BehaviourView, explorer: Explorer): Promise<BehaviourView> {
   const { title, schedule, modelSteps = view.steps } = view;
-  const last = modelSteps.at(-1)!;
-  const given = [...modelSteps.slice(0, -1), { ...last, problem: last.problem ?? title }];
-  const path = await explorer.importPath({ steps: given, schedule });
+  const path = await explorer.importPath({ steps: modelSteps, schedule });
   const steps = view.steps.map((step, i) =>
     path.steps[i] ? accounted(step, path.steps[i]) : step,
   );
-  return { ...view, steps, modelSteps };
+  // No single step is at fault for a loop.
+  if (view.lasso !== undefined) return { ...view, steps, modelSteps };
+  const last = steps.at(-1)!;
+  return {
+    ...view,
+    steps: steps.with(-1, { ...last, problem: last.problem ?? title }),
+    modelSteps,
+  };
 }
 
 function accounted(step: StepView, account: PathStep): StepView {

@@ -14,16 +14,14 @@ function argumentNames(step: NamedStep | undefined): string[] {
   return [...step.args.keys()];
 }
 
-/** A failure of a replay ends before its forbidden call, so nothing in its states shows the problem. */
-function problemOf({ facts }: NamedTrace, file: string): string | undefined {
-  const failure = parseSavedFailure(facts, file);
-  if (failure === undefined || failure.allowedStates !== undefined) return facts['problem'];
-  return `Saved failure: ${facts['description'] ?? failure.kind}.`;
-}
-
 export function pathOfTrace(trace: NamedTrace, file: string): Omit<Scenario, 'title'> {
   const { description = '', firstState } = trace.facts;
-  const problem = problemOf(trace, file);
+  const failure = parseSavedFailure(trace.facts, file);
+  // The explorer's own traces have all their steps.
+  const isOfCode = failure !== undefined && failure.allowedStates === undefined;
+  const problem = isOfCode
+    ? `Saved failure: ${description || failure.kind}.`
+    : trace.facts['problem'];
   const view = traceToBehaviourView(trace, { title: '', reason: description });
   const steps = view.steps.map(({ action, args, state }, i): GivenStep => {
     const names = argumentNames(trace.named[i - 1]);
@@ -32,8 +30,12 @@ export function pathOfTrace(trace: NamedTrace, file: string): Omit<Scenario, 'ti
       args: args.map(({ value }, position) => ({ name: names[position] ?? '', value })),
       state,
       ...(i === 0 && { label: firstState }),
-      ...(i === trace.length - 1 && problem && { problem }),
     };
   });
-  return { description, steps, lasso: view.lasso };
+  // A failure of the code ends before its forbidden call.
+  const call = isOfCode ? failure.probe?.label : undefined;
+  if (call)
+    steps.push({ action: call.action, args: call.args.map((value) => ({ name: '', value })) });
+  const marked = steps.with(-1, { ...steps.at(-1)!, ...(problem && { problem }) });
+  return { description, steps: marked, lasso: view.lasso, isOfCode };
 }

@@ -130,6 +130,26 @@ describe('a failure', { skip: !hasJava, timeout: 180_000 }, () => {
     await expectToReopen(api, [path], { cwd, folder: '.' });
   });
 
+  it('of a replay shows its forbidden call, and is not saved with less than it has', async () => {
+    const project = projectWith({ steps: [{}] });
+    const replay = await project.run([
+      'replay',
+      'pure.mjs',
+      '--invariant',
+      'last < 9',
+      '--save',
+      'failures',
+    ]);
+    expect(replay.stdout + replay.stderr).toContain('saved to');
+    const { root: cwd } = project;
+    const api = await open(globSync('failures/*.json', { cwd }).slice(0, 1), { cwd });
+    const { steps } = await api.scenario({ index: 0 });
+    expect(steps.findIndex(({ problem }) => problem !== undefined)).toBe(steps.length - 1);
+    expect(steps.at(-1)!.falseGuards).not.toHaveLength(0);
+    const saving = api.save({ node: steps.at(-1)!.node, format: 'itf', file: 'again.itf.json' });
+    await expect(saving).rejects.toThrow('Copy that file');
+  });
+
   it('is not saved as a trace if only its schedule reproduces it', async () => {
     const schedule = { seed: 1, decisions: [], lanes: [], events: [] };
     const { root: cwd } = projectWith({ steps: [{}, send(1), send(2)], schedule });

@@ -97,7 +97,8 @@ describe.skipIf(!hasJava)('an audit of liveness', () => {
   it('has TLC search after a difference', { tags: 'full' }, async () => {
     const check = await faultyCheckModel(weakAsStrong);
     const { search, foundBy } = await check(gate('WeakSpec'), { ...options, explain: false });
-    expect(search).toMatchObject({ verdict: 'violation', kind: 'liveness', checker: 'tlc' });
+    expect(search).toMatchObject({ verdict: 'unknown', kind: 'disagreement', checker: 'tlc' });
+    expect(search.lasso).toBeDefined();
     expect(foundBy).toBeUndefined();
   });
 
