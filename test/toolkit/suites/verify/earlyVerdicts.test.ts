@@ -66,7 +66,7 @@ function verdictsAfter(
     project,
     titles,
     planned: { tasks: endings.map(([task]) => ({ task, seconds: 1 })), skipped: [], omitted: [] },
-    options: { signal: controller.signal, tier: 'fast', gaps },
+    options: { signal: controller.signal, tier: 'fast', only: [], gaps },
   } as unknown as VerifyProgressInput;
   const progress = makeVerifyProgress(input, progressPrinter({ sink, environment: {} }));
   const printed = endings.map(([task, result], index) => {
