@@ -105,8 +105,7 @@ class NextSplitter {
       return syntax.operands(expression).flatMap((each) => this.split(each, inner));
     }
     if (isAnd(operator?.name)) return this.splitConjunction(expression, path);
-    // Apalache's `x' := e` is an equation, and does not name its step.
-    if (operator?.kind !== 'operator' || operator.name === ':=') return [{ expression, path }];
+    if (operator?.kind !== 'operator') return [{ expression, path }];
     return this.expandGroup(expression, operator, path) ?? [{ expression, operator, path }];
   }
 

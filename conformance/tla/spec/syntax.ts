@@ -1,6 +1,7 @@
 // The parts of the semantic graph that SANY, the TLA+ parser, exports as XML and that the toolkit
 // needs: definitions by id, expressions and source locations.
 
+import { replacementPrefix } from '../tlc/javaDefinitions.ts';
 import type { TlcLocation } from '../tlc/result.ts';
 import { child, childText, type XmlElement } from './xml.ts';
 import { writtenSpan, type Origin } from '../modules/origin.ts';
@@ -147,6 +148,16 @@ export class SpecSyntax {
     this.visible = this.#listDefinitions(root, ['OpDeclNodeRef', 'UserDefinedOpKindRef']);
     // SANY lists an assumption twice if its module is extended along two paths.
     this.assumptions = [...new Set(this.#listDefinitions(root, ['AssumeNodeRef']))];
+    if (this.named(':=') !== undefined) this.#readAssignmentsAsEquations();
+  }
+
+  /** As a call, `x' := e` of our module Apalache would be taken for an action named `:=`. */
+  #readAssignmentsAsEquations(): void {
+    for (const [id, each] of this.#definitions) {
+      if (each.name !== ':=' || !this.parameters(each)[0]?.startsWith(replacementPrefix)) continue;
+      const equality = { kind: 'builtin', name: '=', params: [], body: undefined } as const;
+      this.#definitions.set(id, { ...each, ...equality, instance: undefined });
+    }
   }
 
   /** A copy that also resolves these IDs, and in which `declared` is visible too. */
