@@ -34,6 +34,13 @@ describe('transactions listed by session, without timestamps', () => {
     expect((await check(withInitialWrites)).verdict).toBe('violation');
   });
 
+  it('start as 0, even if 0 is written later', async () => {
+    const reset = 'r(1,0,0,0)\nw(1,5,0,1)\nw(1,0,0,2)\n';
+    const level = 'strong-session-serializable';
+    expect((await check(`${reset}r(1,0,0,3)\n`, level)).verdict).toBe('ok');
+    expect((await check(`${reset}r(1,5,0,3)\n`, level)).verdict).toBe('violation');
+  });
+
   it('are rejected at a line that is neither a read nor a write', async () => {
     await expect(check(`${writeSkew}r(1,1,1`)).rejects.toThrow(':5: expected a read or a write');
   });

@@ -43,10 +43,11 @@ export async function* readSessionLines(
     const id = txn === abortedId ? `line ${line}` : `${match[4]} ${txn}`;
     const isCommitted = txn !== abortedId;
     const transaction = transactions.get(id) ?? { session, microOperations: [], isCommitted, line };
-    transaction.microOperations.push([kind as 'r' | 'w', key, value]);
+    // Every key starts as 0 in this format, and as null in ours.
+    transaction.microOperations.push([kind as 'r' | 'w', key, value === 0 ? null : value]);
     transactions.set(id, transaction);
   }
-  yield* toSourceRecords(withNullAsInitialValue(withoutInitializer([...transactions.values()])));
+  yield* toSourceRecords(withoutInitializer([...transactions.values()]));
 }
 
 function failInvalidLine(name: string, line: number): never {
@@ -54,15 +55,15 @@ function failInvalidLine(name: string, line: number): never {
   throw new HistoryFileError(name, line, problem);
 }
 
-/** If the first transaction writes only zeros, it merely initializes the store. */
+/** If the first transaction writes only initial values, it merely initializes the store. */
 function withoutInitializer(transactions: readonly Transaction[]): readonly Transaction[] {
   const [first, ...others] = transactions;
   const isInitializer =
-    first?.microOperations.every(([kind, , value]) => kind === 'w' && value === 0) === true;
+    first?.microOperations.every(([kind, , value]) => kind === 'w' && value === null) === true;
   return isInitializer && others.length > 0 ? others : transactions;
 }
 
-/** Replaces 0 with null, the initial value, for every key to which no transaction writes 0. */
+/** To dbcop, version 0 is the initial value of every key to which no transaction writes it. */
 function withNullAsInitialValue(transactions: readonly Transaction[]): readonly Transaction[] {
   const keysWrittenWithZero = new Set<unknown>();
   for (const { microOperations } of transactions) {
