@@ -245,9 +245,7 @@ describe('histories from other programs, detected by content', () => {
   it('reads a folder with one file per client as one history', async () => {
     const [put, get] = etcdOperations(2).map((each) => JSON.stringify(each)) as [string, string];
     await check('run/client-1/operations.json', put);
-    await expect(check('run/client-2/operations.json', get)).resolves.toMatchObject({
-      verdict: 'violation',
-    });
+    await expect(check('run/client-2/operations.json', get)).rejects.toThrow('pass the directory');
 
     const { files } = await linearizeFiles([join(folder, 'run')], {});
 

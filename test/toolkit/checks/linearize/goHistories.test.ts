@@ -322,6 +322,8 @@ describe("the reports of etcd's robustness tests", () => {
     ['"CountOnly" of a range', range({ CountOnly: true })],
     ['"Lease" of a value', range({}, { Lease: 7 })],
     ['"PrevKV" of a step', transaction({ OperationsOnSuccess: [{ ...putStep, PrevKV: true }] }, 2)],
+    ['begins at revision 8', transaction({ OperationsOnSuccess: [putStep] }, 9)],
+    ['begins at revision 2', range({})],
     ['neither an "Error" nor a "Range"', [range({})[0], { Range: null }]],
   ])('are refused with %s', async (message, exchange) => {
     await expect(check(marshal([exchange]))).rejects.toThrow(message);
