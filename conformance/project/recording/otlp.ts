@@ -254,6 +254,10 @@ const nesting = [
 ] as const;
 
 function unwrap(json: unknown): unknown[] {
+  if (fieldOf(json, 'status') === 'PARTIAL')
+    throw new BadValueError(
+      'Tempo returned only a part of this trace: raise its `max_bytes_per_trace`',
+    );
   const inner = fieldOf(json, 'result') ?? fieldOf(json, 'trace') ?? json;
   if (hasSignal(json)) return [json];
   if (fieldOf(inner, 'batches') === undefined) return [inner];

@@ -123,6 +123,10 @@ it.each([
   expect(numbers(await read(text))).toEqual([1, 2]);
 });
 
+it('refuses a trace that Tempo has cut short', async () => {
+  await expect(read(`{"trace":${oneLine},"status":"PARTIAL"}`)).rejects.toThrow('only a part');
+});
+
 const logBatch = (times: number[], fields = {}, timeField = 'timeUnixNano'): object => {
   const record = { eventName: 'Send', attributes: attributes(1), ...fields };
   const logRecords = times.map((n) => ({ ...record, [timeField]: time(n) }));
