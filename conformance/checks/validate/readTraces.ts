@@ -78,6 +78,7 @@ export interface TraceDeclarations {
 
 interface ReadTracesOptions extends TraceDeclarations, Pick<ResentOptions, 'doubtful'> {
   readonly modelValues: ReadonlySet<string>;
+  readonly hasQuintUnit?: boolean;
   /** The names of the spec's constants. */
   readonly constants?: readonly string[];
   /** The names of the spec's variables. */
@@ -227,7 +228,8 @@ async function readStateFile(
   const text = readStateText(path, file.name, file.hash);
   // Before a mapping, the name of a field need not mean what it does in the spec.
   const constants = file.map === undefined ? file.constants : undefined;
-  const options = { file: file.name, modelValues: file.modelValues, constants };
+  const { modelValues, hasQuintUnit } = file;
+  const options = { file: file.name, modelValues, hasQuintUnit, constants };
   const traces = format === 'itf' ? [readItf(text, options)] : readNdjsonTraces(text, options);
   const recordings: Recording[] = [];
   for (const [i, trace] of traces.entries()) {

@@ -34,6 +34,7 @@ import { judgeWithSecondAttempts } from './secondAttempts.ts';
 import type { TlcLimits } from './batch.ts';
 import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
 import { requireOwnConstants } from './constantsOfTraces.ts';
+import { hasQuintUnit } from '../../tla/modules/quintUnit.ts';
 import { decodeRun, type DecodedRun } from './decodeRun.ts';
 import { EngineValidator } from './engineValidator.ts';
 import { loadModel, type LoadedModel } from './loadModel.ts';
@@ -321,7 +322,8 @@ export function readTracesFor(
   files: readonly string[],
   options: ValidateOptions,
 ): Promise<LoadedTraces> {
-  return readTraces(files, { ...options, ...specNamesOf(target, model) });
+  const names = specNamesOf(target, model);
+  return readTraces(files, { ...options, ...names, hasQuintUnit: hasQuintUnit(target.files) });
 }
 
 /** The names by which a recording is read. */

@@ -33,6 +33,7 @@ import {
   type Gap,
 } from '../../base/verdict/findings.ts';
 import { GraphMatch, stepsToRun, observedSteps } from '../../checks/validate/graphTrace.ts';
+import { hasQuintUnit } from '../../tla/modules/quintUnit.ts';
 import { decodeRun } from '../../checks/validate/decodeRun.ts';
 import { readTraces } from '../../checks/validate/readTraces.ts';
 import {
@@ -326,6 +327,7 @@ async function markRecordedEdges(
   const read = await readTraces(files, {
     from: context.from,
     modelValues: spec.modelValues,
+    hasQuintUnit: hasQuintUnit(boundModel.files),
     constants: spec.spec.declarations.constants,
   });
   const traces = read.traces.map((trace) => decodeRun(spec, rules.composed, trace));

@@ -141,14 +141,16 @@ export class ItfValueReader {
   private readonly values: ValueTable;
   private readonly store: ValueStore;
   private readonly modelValues: ReadonlySet<string>;
+  private readonly hasQuintUnit: boolean;
   /** The path from the root of the value to the current position, for error messages. */
   private readonly path: (string | number)[] = [];
 
   /** `modelValues` are the strings to read as model values. */
-  constructor(values: ValueTable, modelValues: ReadonlySet<string>) {
+  constructor(values: ValueTable, modelValues: ReadonlySet<string>, hasQuintUnit = false) {
     this.values = values;
     this.store = values.store;
     this.modelValues = modelValues;
+    this.hasQuintUnit = hasQuintUnit;
   }
 
   /**
@@ -210,6 +212,8 @@ export class ItfValueReader {
       this.fail(`ITF has no tag ${JSON.stringify(name)}`);
     }
     if (!Array.isArray(content)) this.fail('expected a list');
+    if (name === '#tup' && content.length === 0 && this.hasQuintUnit)
+      return this.parseValue({ tag: 'UNIT' }, depth);
     if (name === '#tup') return this.parseSequence(content, depth);
     if (name === '#map') return this.parseMap(content, depth);
     const base = this.store.stackTop;

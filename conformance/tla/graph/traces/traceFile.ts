@@ -76,6 +76,8 @@ export interface ReadTraceOptions {
    * Strings to read as model values, since other tools write `a1` and `a1_OF_ACCEPTOR` as strings.
    */
   readonly modelValues?: Iterable<string>;
+  /** Whether to read `{"#tup": []}` as the record to which Quint compiles its unit value. */
+  readonly hasQuintUnit?: boolean | undefined;
   /** Parameter names by action, which set the order of arguments. Default: file order. */
   readonly parameterNames?: Readonly<Record<string, readonly string[]>>;
 }

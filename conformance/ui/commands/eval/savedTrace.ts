@@ -32,6 +32,7 @@ export interface TraceContents extends TraceStates {
 interface ModelNames {
   readonly constants: readonly string[];
   readonly modelValues: ReadonlySet<string>;
+  readonly hasQuintUnit: boolean;
 }
 
 export interface SavedTrace {
