@@ -76,6 +76,8 @@ export class Machine {
   isLastRelease = false;
   /** While this is set, attempts to start the node are ignored. */
   isKeptDown = false;
+  /** The same for a brief fault, whose end must not end a lasting one. */
+  isAway = false;
   /** The process is shutting down gracefully. */
   isClosing = false;
   /**

@@ -227,7 +227,7 @@ export class SimulatedRegion {
     const machine = this.machine(id);
     if (machine.isClosing)
       machine.proc!.onExit(() => this.events.schedule(1, () => this.start(id)));
-    if (machine.isRunning || machine.isKeptDown) return;
+    if (machine.isRunning || machine.isKeptDown || machine.isAway) return;
     this.network.poweredOffHosts.delete(id);
     const proc = this.spawnProcess(id, machine.clocks);
     machine.proc = proc;
