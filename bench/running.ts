@@ -53,24 +53,27 @@ const parameterNames = { Propose: ['b'], Promise: ['a'], Forget: ['a'] };
 class Server {
   readonly proposed = new Set<number>();
   readonly promised: Record<string, number> = Object.fromEntries(acceptors.map((a) => [a, 0]));
-  constructor(private readonly wait: () => Promise<unknown>) {}
+  readonly #wait: () => Promise<unknown>;
+  constructor(wait: () => Promise<unknown>) {
+    this.#wait = wait;
+  }
 
   async propose(b: number): Promise<boolean> {
-    await this.wait();
+    await this.#wait();
     if (this.proposed.has(b)) return false;
     this.proposed.add(b);
     return true;
   }
 
   async promise(a: string, b: number): Promise<boolean> {
-    await this.wait();
+    await this.#wait();
     if (b <= this.promised[a]!) return false;
     this.promised[a] = b;
     return true;
   }
 
   async forget(a: string): Promise<boolean> {
-    await this.wait();
+    await this.#wait();
     if (this.promised[a] === 0) return false;
     this.promised[a] = 0;
     return true;

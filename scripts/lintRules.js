@@ -10,6 +10,11 @@ export default {
       'ObjectExpression > SpreadElement > ObjectExpression, SpreadElement > ArrayExpression',
       'Spreading a literal has no effect: write its members in place.',
     ),
+    // A constructor and a field that is only declared have no other spelling.
+    'no-private-keyword': forbid(
+      "[accessibility='private']:not([kind='constructor'], [declare=true])",
+      'Write a private member as #name.',
+    ),
     'no-lenient-text': forbid(
       [
         "NewExpression[callee.name='TextDecoder']",

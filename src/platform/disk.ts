@@ -63,28 +63,28 @@ export interface Disk {
 const dsyncFlag = process.platform === 'linux' ? constants.O_DSYNC : 0;
 
 class RealFile implements DiskFile {
-  private readonly handle: FileHandle;
-  private readonly hasSyncWrites: boolean;
+  readonly #handle: FileHandle;
+  readonly #hasSyncWrites: boolean;
   /**
    * Whether something that O_DSYNC does not cover needs a sync: writes from before the file was
    * opened, or a truncation.
    */
-  private needsSync = true;
+  #needsSync = true;
 
   constructor(handle: FileHandle, hasSyncWrites: boolean) {
-    this.handle = handle;
-    this.hasSyncWrites = hasSyncWrites;
+    this.#handle = handle;
+    this.#hasSyncWrites = hasSyncWrites;
   }
 
   async write(bytes: Uint8Array, position: number): Promise<number> {
-    return (await this.handle.write(bytes, 0, bytes.length, position)).bytesWritten;
+    return (await this.#handle.write(bytes, 0, bytes.length, position)).bytesWritten;
   }
 
   async read(position: number, length: number): Promise<Uint8Array> {
     const bytes = Buffer.alloc(length);
     let filled = 0;
     while (filled < length) {
-      const { bytesRead } = await this.handle.read(
+      const { bytesRead } = await this.#handle.read(
         bytes,
         filled,
         length - filled,
@@ -97,26 +97,26 @@ class RealFile implements DiskFile {
   }
 
   async size(): Promise<number> {
-    return (await this.handle.stat()).size;
+    return (await this.#handle.stat()).size;
   }
 
   truncate(length: number): Promise<void> {
-    this.needsSync = true;
-    return this.handle.truncate(length);
+    this.#needsSync = true;
+    return this.#handle.truncate(length);
   }
 
   async sync(): Promise<void> {
-    if (this.hasSyncWrites && !this.needsSync) return;
-    this.needsSync = false;
-    await this.handle.datasync().catch((error: unknown) => {
+    if (this.#hasSyncWrites && !this.#needsSync) return;
+    this.#needsSync = false;
+    await this.#handle.datasync().catch((error: unknown) => {
       // A repeated `sync` must not report success without syncing.
-      this.needsSync = true;
+      this.#needsSync = true;
       throw error;
     });
   }
 
   close(): Promise<void> {
-    return this.handle.close();
+    return this.#handle.close();
   }
 }
 

@@ -9,8 +9,8 @@ it('keeps a node down when a brief outage of it ends', () =>
     const random = new SeededRandom(1);
     await seconds(1);
     const endBriefOutage = faultInjectors.away(region, random, 'n1');
-    const lasting = lastingFaults.nodeDown(region, 'n1', random);
-    endBriefOutage();
+    const lasting = lastingFaults.nodeDown(region, 'n1');
+    endBriefOutage!();
     await seconds(2);
     expect(region.machine('n1').isRunning).toBe(false);
     lasting.end();

@@ -53,11 +53,11 @@ function inChunks(bytes: Uint8Array, random: Random, push: (chunk: Uint8Array) =
  * that harms the next.
  */
 class SharedTable {
-  private table = new ValueTable();
-  private useCount = 0;
+  #table = new ValueTable();
+  #useCount = 0;
   next(): ValueTable {
-    if (this.useCount++ % 200 === 0 || this.table.size > 200_000) this.table = new ValueTable();
-    return this.table;
+    if (this.#useCount++ % 200 === 0 || this.#table.size > 200_000) this.#table = new ValueTable();
+    return this.#table;
   }
 }
 const valueTables = new SharedTable();

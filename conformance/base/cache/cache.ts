@@ -52,11 +52,11 @@ export function cacheKey(parts: readonly (string | Uint8Array)[]): string {
 
 export class Cache {
   readonly folder: string;
-  private readonly warn: (message: string) => void;
+  readonly #warn: (message: string) => void;
 
   constructor(options: CacheOptions = {}) {
     this.folder = options.folder ?? cacheFolder(process.env);
-    this.warn = options.warn ?? ((message) => process.emitWarning(message));
+    this.#warn = options.warn ?? ((message) => process.emitWarning(message));
   }
 
   /**
@@ -64,20 +64,20 @@ export class Cache {
    * `isCode` if the bytes will be executed.
    */
   async get(key: string, options: { readonly isCode?: boolean } = {}): Promise<Buffer | undefined> {
-    const path = this.path(key);
+    const path = this.#path(key);
     let entry: Buffer | undefined;
     try {
       entry = await readEntry(path, options.isCode === true);
     } catch (error) {
       if (!hasErrorCode(error, 'ENOENT'))
-        this.warn(`the cache entry ${path} cannot be read: ${String(error)}`);
+        this.#warn(`the cache entry ${path} cannot be read: ${String(error)}`);
       return undefined;
     }
     if (entry === undefined) return undefined;
     const payload = entry.subarray(magic.length + digestBytes);
     const digest = entry.subarray(magic.length, magic.length + digestBytes);
     if (!entry.subarray(0, magic.length).equals(magic) || !digest.equals(sha256(payload))) {
-      this.warn(`the cache entry ${path} is damaged: it is dropped and will be rebuilt`);
+      this.#warn(`the cache entry ${path} is damaged: it is dropped and will be rebuilt`);
       await this.drop(key);
       return undefined;
     }
@@ -88,7 +88,7 @@ export class Cache {
 
   /** Stores `bytes` under `key`. An I/O error, such as a full disk, is only a warning. */
   async put(key: string, bytes: Uint8Array): Promise<void> {
-    const path = this.path(key);
+    const path = this.#path(key);
     try {
       makeFolder(join(this.folder, key.slice(0, 2)));
       const entry = Buffer.concat([magic, sha256(bytes), bytes]);
@@ -97,7 +97,7 @@ export class Cache {
       );
       pruneOnce(resolve(cacheFolder(process.env)), resolve(this.folder));
     } catch (error) {
-      this.warn(`the cache cannot store ${path}: ${String(error)}`);
+      this.#warn(`the cache cannot store ${path}: ${String(error)}`);
     }
   }
 
@@ -107,8 +107,8 @@ export class Cache {
     try {
       return JSON.parse(bytes.toString('utf8')) as unknown;
     } catch {
-      this.warn(
-        `the cache entry ${this.path(key)} is not valid JSON: it is dropped and will be rebuilt`,
+      this.#warn(
+        `the cache entry ${this.#path(key)} is not valid JSON: it is dropped and will be rebuilt`,
       );
       await this.drop(key);
       return undefined;
@@ -120,10 +120,10 @@ export class Cache {
   }
 
   async drop(key: string): Promise<void> {
-    await rm(this.path(key), { force: true }).catch(() => undefined);
+    await rm(this.#path(key), { force: true }).catch(() => undefined);
   }
 
-  private path(key: string): string {
+  #path(key: string): string {
     if (!/^[0-9a-f]{64}$/.test(key))
       throw new TypeError(`${key} is not a cache key: use cacheKey()`);
     return join(this.folder, key.slice(0, 2), key.slice(2));

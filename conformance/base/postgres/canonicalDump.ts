@@ -70,84 +70,87 @@ export function canonicalDump(contents: Contents, options: DumpOptions): StoreDu
 }
 
 class IdMarker {
-  constructor(
-    private readonly contents: Contents,
-    private readonly options: DumpOptions,
-  ) {}
+  readonly #contents: Contents;
+  readonly #options: DumpOptions;
+
+  constructor(contents: Contents, options: DumpOptions) {
+    this.#contents = contents;
+    this.#options = options;
+  }
 
   markRow(table: Relation, row: Row): Row {
     const isIgnored = (name: string): boolean =>
-      [table.name, table.root].some((each) => this.options.ignore.includes(`${each}.${name}`));
+      [table.name, table.root].some((each) => this.#options.ignore.includes(`${each}.${name}`));
     const kept = Object.keys(row).filter((name) => !isIgnored(name));
-    return Object.fromEntries(kept.map((name) => [name, this.markColumn(table, row, name)]));
+    return Object.fromEntries(kept.map((name) => [name, this.#markColumn(table, row, name)]));
   }
 
-  private markColumn(table: Relation, row: Row, name: string): unknown {
+  #markColumn(table: Relation, row: Row, name: string): unknown {
     const column = table.columns.find((each) => each.name === name);
     const hasId = (input: string): boolean =>
-      JSON.stringify(this.markColumn(table, row, input)).search(markPattern) >= 0;
+      JSON.stringify(this.#markColumn(table, row, input)).search(markPattern) >= 0;
     // Comparing the inputs of a generated column is as good as comparing its value.
     if (column?.inputs?.some(hasId) === true) return `(from ${column.inputs.join(', ')})`;
-    const [value, sequence] = [row[name], this.sequenceOf(column)];
-    const marked = this.markValue(value, sequence ?? this.sequenceNamedBy(name));
+    const [value, sequence] = [row[name], this.#sequenceOf(column)];
+    const marked = this.#markValue(value, sequence ?? this.#sequenceNamedBy(name));
     // The default of a text may be `'INV-' || nextval(…)`.
     if (typeof marked !== 'string' || sequence === undefined) return marked;
-    return marked.replace(/\d+$/, (digits) => String(this.markValue(digits, sequence)));
+    return marked.replace(/\d+$/, (digits) => String(this.#markValue(digits, sequence)));
   }
 
-  private markValue(value: unknown, sequence: string | undefined): unknown {
-    if (Array.isArray(value)) return value.map((each) => this.markValue(each, sequence));
+  #markValue(value: unknown, sequence: string | undefined): unknown {
+    if (Array.isArray(value)) return value.map((each) => this.#markValue(each, sequence));
     if (typeof value === 'object' && value !== null) {
       const entries = Object.entries(value as Row);
       return Object.fromEntries(
-        entries.map(([key, part]) => [key, this.markValue(part, this.sequenceNamedBy(key))]),
+        entries.map(([key, part]) => [key, this.#markValue(part, this.#sequenceNamedBy(key))]),
       );
     }
     if (
       sequence !== undefined &&
       /^\d+$/.test(String(value)) &&
-      this.isDrawn(sequence, Number(value))
+      this.#isDrawn(sequence, Number(value))
     )
-      return mark(this.ownerOf(sequence), Number(value));
+      return mark(this.#ownerOf(sequence), Number(value));
     if (typeof value !== 'string') return value;
     return value.replace(fractionPattern, '').replaceAll(uuidPattern, (id) => {
       const isGenerated =
-        this.options.generatedIds.has(id) || this.isDrawn(drawsSequence, drawOf(id) ?? -1);
+        this.#options.generatedIds.has(id) || this.#isDrawn(drawsSequence, drawOf(id) ?? -1);
       return isGenerated ? mark('uuid', id) : id;
     });
   }
 
-  private isDrawn(sequence: string, value: number): boolean {
-    const first = (this.options.baseline.get(sequence) ?? 0) + 1;
-    return first <= value && value <= this.contents.sequenceValues.get(sequence)!;
+  #isDrawn(sequence: string, value: number): boolean {
+    const first = (this.#options.baseline.get(sequence) ?? 0) + 1;
+    return first <= value && value <= this.#contents.sequenceValues.get(sequence)!;
   }
 
   /** Follows inheritance and foreign keys, which may form a cycle. */
-  private sequenceOf(start: Column | undefined): string | undefined {
+  #sequenceOf(start: Column | undefined): string | undefined {
     const seen = new Set<Column>();
     for (let column = start; column !== undefined && !seen.has(column);) {
       if (column.sequence !== null) return column.sequence;
       seen.add(column);
       const [table, name] = column.references ?? [];
-      const target = this.contents.catalog.relations.find(({ sqlName }) => sqlName === table);
+      const target = this.#contents.catalog.relations.find(({ sqlName }) => sqlName === table);
       column = target?.columns.find((each) => each.name === name);
     }
     return undefined;
   }
 
   /** A column or a JSON key such as `order_id` or `orderId` refers to `orders` even without a constraint. */
-  private sequenceNamedBy(name: string): string | undefined {
+  #sequenceNamedBy(name: string): string | undefined {
     if (!/(_id|Id)s?$/.test(name)) return undefined;
     const plain = (text: string): string => text.replaceAll('_', '').toLowerCase();
     const stem = plain(name).replace(/ids?$/, '');
     const names = [stem, `${stem}s`, `${stem}es`, stem.replace(/y$/, 'ies')];
-    const table = this.contents.catalog.relations.find((each) => names.includes(plain(each.name)));
+    const table = this.#contents.catalog.relations.find((each) => names.includes(plain(each.name)));
     return serialOf(table)?.sequence ?? undefined;
   }
 
   /** The table, if the sequence is its first. */
-  private ownerOf(sequence: string): string {
-    const { relations, sequences } = this.contents.catalog;
+  #ownerOf(sequence: string): string {
+    const { relations, sequences } = this.#contents.catalog;
     const owner = relations.find((table) => serialOf(table)?.sequence === sequence);
     return (owner ?? sequences.find(({ sqlName }) => sqlName === sequence)!).name;
   }

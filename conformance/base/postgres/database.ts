@@ -35,14 +35,23 @@ export interface DatabaseSettings extends Pick<ScratchDatabaseOptions, 'schema'>
 export class Database {
   /** Resolves when the latest instance has left. */
   #vacated: Promise<void> = Promise.resolve();
+  readonly #backend: Backend;
+  readonly #check: StatementCheck | undefined;
+  readonly #tables: Tables;
+  readonly #ignore: readonly string[];
 
   private constructor(
-    private readonly backend: Backend,
-    private readonly check: StatementCheck | undefined,
-    private readonly tables: Tables,
-    private readonly ignore: readonly string[],
+    backend: Backend,
+    check: StatementCheck | undefined,
+    tables: Tables,
+    ignore: readonly string[],
     readonly childTarget: ChildTarget | undefined,
-  ) {}
+  ) {
+    this.#backend = backend;
+    this.#check = check;
+    this.#tables = tables;
+    this.#ignore = ignore;
+  }
 
   static async open(
     { url, schema, ignore, source, code, getSeed }: DatabaseSettings,
@@ -75,9 +84,9 @@ export class Database {
   /** Resets the rows for a new instance. `onStop` is called when another one may have them. */
   async lend(host: StoreHost, onStop: () => void): Promise<Loan> {
     await this.#vacated;
-    await this.tables.reset(this.backend.monitor.query);
-    const sessions = this.backend.createSessions(host);
-    return new Loan(host, this.check, sessions, this.tables, this.ignore, () => {
+    await this.#tables.reset(this.#backend.monitor.query);
+    const sessions = this.#backend.createSessions(host);
+    return new Loan(host, this.#check, sessions, this.#tables, this.#ignore, () => {
       this.#vacated = sessions.stop();
       // The next instance reports it, if there is one.
       this.#vacated.catch(() => undefined);
@@ -86,7 +95,7 @@ export class Database {
   }
 
   close(): Promise<void> {
-    return this.backend.close();
+    return this.#backend.close();
   }
 }
 
@@ -97,15 +106,21 @@ export class Loan implements AttachedStore, PoolTarget {
   #hasStartWritten = false;
   /** The sessions for reading the tables. A read is blocked while the code locks a whole table. */
   readonly #idleReaders: Session[] = [];
+  readonly #sessions: Sessions;
+  readonly #tables: Tables;
+  readonly #ignore: readonly string[];
 
   constructor(
     readonly host: StoreHost,
     readonly check: StatementCheck | undefined,
-    private readonly sessions: Sessions,
-    private readonly tables: Tables,
-    private readonly ignore: readonly string[],
+    sessions: Sessions,
+    tables: Tables,
+    ignore: readonly string[],
     readonly stop: () => void,
   ) {
+    this.#sessions = sessions;
+    this.#tables = tables;
+    this.#ignore = ignore;
     this.#baseline = Promise.resolve(tables.seed.sequenceValues);
   }
 
@@ -118,18 +133,22 @@ export class Loan implements AttachedStore, PoolTarget {
   execute(session: Session, config: pg.QueryConfig, storeCall: StoreCall): Promise<unknown> {
     if (this.host.isServingActions) this.#fixBaseline();
     else this.#hasStartWritten ||= !/^\s*select\b/i.test(config.text);
-    storeCall.serialFields = this.tables.catalog.serials;
-    return this.sessions.execute(session, config, storeCall);
+    storeCall.serialFields = this.#tables.catalog.serials;
+    return this.#sessions.execute(session, config, storeCall);
   }
 
   end(session: Session): Promise<void> {
-    return this.sessions.end(session);
+    return this.#sessions.end(session);
   }
 
   async dump(listedBy: 'name' | 'root' = 'root'): Promise<StoreDump> {
     this.#fixBaseline();
-    const [contents, baseline] = await Promise.all([this.tables.read(this.#query), this.#baseline]);
-    const { host, ignore } = this;
+    const [contents, baseline] = await Promise.all([
+      this.#tables.read(this.#query),
+      this.#baseline,
+    ]);
+    const { host } = this;
+    const ignore = this.#ignore;
     if (ignore.length > 0)
       host.noteGap({ id: 'ignored-data', text: `not compared: ${ignore.join(', ')}` });
     return canonicalDump(contents, { baseline, generatedIds: host.generatedIds, ignore, listedBy });
@@ -137,21 +156,21 @@ export class Loan implements AttachedStore, PoolTarget {
 
   crash(fault: Error): void {
     for (const pool of this.#pools) pool.crash(fault);
-    void this.sessions.rollBackAll();
+    void this.#sessions.rollBackAll();
   }
 
   /** Rows that `start` inserted keep their ids, like those of the schema, since actions may name them. */
   #fixBaseline(): void {
     if (!this.#hasStartWritten) return;
     this.#hasStartWritten = false;
-    this.#baseline = this.tables.read(this.#query).then(({ sequenceValues }) => sequenceValues);
+    this.#baseline = this.#tables.read(this.#query).then(({ sequenceValues }) => sequenceValues);
     this.#baseline.catch(() => undefined);
   }
 
   readonly #query: Query = async (sql) => {
     const reader = this.#idleReaders.pop() ?? {};
     try {
-      return textRows(await this.sessions.execute(reader, textQuery(sql)));
+      return textRows(await this.#sessions.execute(reader, textQuery(sql)));
     } catch (error) {
       throw toAdapterError(error);
     } finally {

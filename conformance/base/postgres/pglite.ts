@@ -32,9 +32,11 @@ const specialSettings = ['timezone', 'search_path', 'default_transaction_isolati
 
 class PgliteSocket extends Duplex {
   #messages: Buffer[] | undefined;
+  readonly #database: Pglite;
 
-  constructor(private readonly database: Pglite) {
+  constructor(database: Pglite) {
     super();
+    this.#database = database;
   }
 
   setNoDelay(): void {}
@@ -53,7 +55,7 @@ class PgliteSocket extends Duplex {
     }
     this.#messages.push(message);
     if (!finalMessageTypes.includes(message[0]!)) return done();
-    this.database.execProtocolRaw(Buffer.concat(this.#messages.splice(0))).then((reply) => {
+    this.#database.execProtocolRaw(Buffer.concat(this.#messages.splice(0))).then((reply) => {
       this.push(Buffer.from(reply));
       done();
     }, done);
@@ -66,13 +68,13 @@ class PgliteSessions extends Sessions {
   /** The session whose settings the connection has. */
   #current: Session | undefined;
   #timer: NodeJS.Timeout | undefined;
+  readonly #connection: Connection;
+  readonly #settingNames: Set<string>;
 
-  constructor(
-    host: StoreHost,
-    private readonly connection: Connection,
-    private readonly settingNames: Set<string>,
-  ) {
+  constructor(host: StoreHost, connection: Connection, settingNames: Set<string>) {
     super(host);
+    this.#connection = connection;
+    this.#settingNames = settingNames;
     host.noteGap({
       id: 'single-connection',
       text: 'without a server, the code ran on PGlite: one transaction at a time, and by default as a superuser, who bypasses row security',
@@ -82,7 +84,7 @@ class PgliteSessions extends Sessions {
   override async stop(): Promise<void> {
     await super.stop();
     realTimers.clearTimeout(this.#timer);
-    await this.connection.reset();
+    await this.#connection.reset();
   }
 
   protected async settle(): Promise<void> {
@@ -97,8 +99,8 @@ class PgliteSessions extends Sessions {
         );
       this.active.add(next.session);
       await this.#switchSettings(next);
-      next.outcome = await this.connection.run(next.config, this.host.nowMs);
-      this.#holder = this.connection.isInTransaction ? next.session : undefined;
+      next.outcome = await this.#connection.run(next.config, this.host.nowMs);
+      this.#holder = this.#connection.isInTransaction ? next.session : undefined;
     }
     for (const statement of this.running) this.noteBlocked(statement, [this.#holder!]);
     if (this.running.length > 0) this.#failAfter(stuckAfterTicks);
@@ -110,7 +112,7 @@ class PgliteSessions extends Sessions {
         statement.outcome = { error: new Error('Connection terminated') };
     if (session !== this.#holder) return;
     this.#holder = undefined;
-    await this.connection.rollBack();
+    await this.#connection.rollBack();
   }
 
   protected async disconnect(session: Session): Promise<void> {
@@ -121,7 +123,8 @@ class PgliteSessions extends Sessions {
   /** Otherwise one session would run with the role or the tenant of another. */
   async #switchSettings({ session, config, storeCall }: Statement): Promise<void> {
     if (storeCall === undefined) return;
-    const { connection, settingNames } = this;
+    const connection = this.#connection;
+    const settingNames = this.#settingNames;
     const previous = this.#current;
     this.#current = session;
     if (previous === undefined) await connection.reset(defaultsSql('%'));

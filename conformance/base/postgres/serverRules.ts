@@ -87,14 +87,14 @@ export class ServerRules {
 
   readonly database: string;
   readonly user: string;
-  private readonly roles: Map<string, Role>;
+  readonly #roles: Map<string, Role>;
 
   constructor(readonly facts: ServerFacts) {
     this.database = facts.database;
     this.user = facts.user;
-    this.roles = new Map(facts.roles.map((role) => [keyOf(role.name), role]));
+    this.#roles = new Map(facts.roles.map((role) => [keyOf(role.name), role]));
     for (const alias of ['current_user', 'current_role', 'session_user'])
-      this.roles.set(alias, this.roles.get(keyOf(facts.user))!);
+      this.#roles.set(alias, this.#roles.get(keyOf(facts.user))!);
   }
 
   /** Lets later runs change the roles that this one has created. */
@@ -127,7 +127,7 @@ export class ServerRules {
   #changesSharedRole(keys: string): boolean {
     const some = (names: string, test: (role: Role) => boolean): boolean =>
       names.split(' , ').some((name) => {
-        const role = this.roles.get(name);
+        const role = this.#roles.get(name);
         if (role !== undefined) return test(role);
         return name === 'all' || (name === computed && !this.#createdRoles.has(name));
       });

@@ -52,8 +52,10 @@ export class StatementCheck {
   readonly #open = new Set<string>();
   /** A search sends the same few texts thousands of times. */
   readonly #accepted = new Set<string>();
+  readonly #rules: ServerRules;
 
-  constructor(private readonly rules: ServerRules) {
+  constructor(rules: ServerRules) {
+    this.#rules = rules;
     this.database = rules.database;
   }
 
@@ -80,7 +82,7 @@ export class StatementCheck {
   }
 
   #valuesOf(args: readonly string[], names: readonly string[] = []): Values {
-    const { database, user } = this.rules;
+    const { database, user } = this.#rules;
     return new Map([
       ...['current_database', 'current_catalog'].map((name) => [name, database] as const),
       ...['current_user', 'current_role', 'session_user'].map((name) => [name, user] as const),
@@ -109,7 +111,7 @@ export class StatementCheck {
     const keys = keysOf(statement);
     if (/^create (or replace )?(function|procedure) .* as '/.test(keys))
       return void this.#define(statement);
-    const objection = this.rules.objectionTo(keys, () => {
+    const objection = this.#rules.objectionTo(keys, () => {
       const at = statement.findIndex((_, i) => keysOf(statement.slice(i, i + 2)) === 'datname =');
       return at < 0 ? computed : evaluate(split(statement.slice(at + 2), 'and')[0]!, values);
     });

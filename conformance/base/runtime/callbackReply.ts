@@ -72,21 +72,28 @@ export class CallbackReply {
   /** The replies that wait for the second pause. Undefined once that has ended. */
   #held: (() => unknown)[] | undefined = [];
   #fault: Error | undefined;
+  readonly #method: string;
+  readonly #callback: (...values: unknown[]) => unknown;
+  readonly #uses: Map<string, CallbackUse>;
 
   constructor(
-    private readonly method: string,
-    private readonly callback: (...values: unknown[]) => unknown,
-    private readonly uses: Map<string, CallbackUse>,
-  ) {}
+    method: string,
+    callback: (...values: unknown[]) => unknown,
+    uses: Map<string, CallbackUse>,
+  ) {
+    this.#method = method;
+    this.#callback = callback;
+    this.#uses = uses;
+  }
 
   get isErrorFirst(): boolean {
-    return !this.isAwaited && !this.hasPromise && this.uses.get(this.method) === 'error-first';
+    return !this.isAwaited && !this.hasPromise && this.#uses.get(this.#method) === 'error-first';
   }
 
   /** Whether a fault would reach the code. */
   get canFail(): boolean {
     if (this.isAwaited || this.isErrorFirst) return true;
-    return this.hasPromise && !excludesFaults(this.uses.get(this.method));
+    return this.hasPromise && !excludesFaults(this.#uses.get(this.#method));
   }
 
   /** What the store has answered, if it did so through the callback. */
@@ -101,8 +108,8 @@ export class CallbackReply {
     const watched = new WatchedPromise((resolve, reject) => void work.then(resolve, reject));
     watched.onAwaited = () => {
       this.isAwaited = true;
-      if (this.values && excludesFaults(this.uses.get(this.method)))
-        this.uses.set(this.method, 'awaited');
+      if (this.values && excludesFaults(this.#uses.get(this.#method)))
+        this.#uses.set(this.#method, 'awaited');
     };
     return watched;
   }
@@ -112,7 +119,7 @@ export class CallbackReply {
     if (this.isAwaited) return false;
     const isFirst = this.values === undefined;
     this.values ??= values;
-    const isErrorFirst = callback === this.callback && this.#startsWithError(values);
+    const isErrorFirst = callback === this.#callback && this.#startsWithError(values);
     const hasErrorAndValue = values.length > 1 && values[0] !== undefined;
     const mayBeUpdater = this.hasPromise || (!this.hasReturned && !hasErrorAndValue);
     const isByOtherMethod = this.hasReturned && runningMethodCount > 0;
@@ -131,11 +138,11 @@ export class CallbackReply {
   /** Gives the store time to reply. A store in memory that needs more sets a timer, which is a step. */
   async arrival(isExternal: boolean): Promise<void> {
     if (!isExternal) return new Promise((resolve) => process.nextTick(resolve));
-    const use = this.uses.get(this.method);
+    const use = this.#uses.get(this.#method);
     if (this.values || this.hasPromise || use === 'silent') return;
     await new Promise<void>((resolve) => {
       const giveUp = (): void => {
-        if (!this.uses.has(this.method)) this.uses.set(this.method, 'silent');
+        if (!this.#uses.has(this.#method)) this.#uses.set(this.#method, 'silent');
         resolve();
       };
       const timer = use === 'error-first' ? undefined : realTimers.setTimeout(giveUp, silenceMs);
@@ -148,7 +155,7 @@ export class CallbackReply {
 
   /** The call has failed before it reached the store. */
   refuse(fault: Error): void {
-    queueMicrotask(() => void this.callback(fault));
+    queueMicrotask(() => void this.#callback(fault));
   }
 
   /** The second pause has ended. What a callback throws is uncaught, as it is without a wrapper. */
@@ -166,7 +173,8 @@ export class CallbackReply {
 
   /** `seen` is undefined for a callback that got a value first. Returns whether it is a reply. */
   #learn(seen: CallbackUse | undefined): boolean {
-    const { method, uses } = this;
+    const method = this.#method;
+    const uses = this.#uses;
     const use = uses.get(method);
     if (use === 'other' || use === 'awaited') return false;
     if (use === 'early' && seen === 'error-first') return false;

@@ -28,50 +28,53 @@ const blockedAfterTicks = 10;
 
 export class ExternalCalls {
   /** The unanswered calls, each with the number of its callbacks that have not finished. */
-  private readonly calls = new Set<{ callbacks: number }>();
-  private adapterCalls = 0;
-  private silentTicks = 0;
-  private endTick: (() => void) | undefined;
-  private isClosed = false;
+  readonly #calls = new Set<{ callbacks: number }>();
+  #adapterCalls = 0;
+  #silentTicks = 0;
+  #endTick: (() => void) | undefined;
+  #isClosed = false;
+  readonly #host: ExternalCallHost;
 
-  constructor(private readonly host: ExternalCallHost) {}
+  constructor(host: ExternalCallHost) {
+    this.#host = host;
+  }
 
   /** Whether the runtime must wait for a store. */
   get isAwaiting(): boolean {
-    if (this.isClosed) return false;
-    if (this.adapterCalls > 0) return true;
-    if (this.calls.size === 0) return false;
-    const inStore = [...this.calls].filter(({ callbacks }) => callbacks === 0).length;
+    if (this.#isClosed) return false;
+    if (this.#adapterCalls > 0) return true;
+    if (this.#calls.size === 0) return false;
+    const inStore = [...this.#calls].filter(({ callbacks }) => callbacks === 0).length;
     if (inStore === 0) return false;
-    const mayBeLocked = inStore < this.calls.size || this.host.hasSuspendedCode();
-    return !mayBeLocked || this.silentTicks < blockedAfterTicks;
+    const mayBeLocked = inStore < this.#calls.size || this.#host.hasSuspendedCode();
+    return !mayBeLocked || this.#silentTicks < blockedAfterTicks;
   }
 
   /** Calls a method of a store with the real clock. Its callbacks see virtual time. */
   async call(method: Method, args: readonly unknown[]): Promise<unknown> {
     const call = { callbacks: 0 };
-    const wrapped = args.map((arg) => (isCallback(arg) ? this.wrapCallback(arg, call) : arg));
-    this.calls.add(call);
-    this.onActivity();
+    const wrapped = args.map((arg) => (isCallback(arg) ? this.#wrapCallback(arg, call) : arg));
+    this.#calls.add(call);
+    this.#onActivity();
     try {
       // A lazy query starts its work in `then`, which must run outside the runtime too.
       const work = async (): Promise<unknown> => await method(...wrapped);
       return await currentEnvironment.run(undefined, asExternalWork, work);
     } finally {
-      this.calls.delete(call);
-      this.onActivity();
+      this.#calls.delete(call);
+      this.#onActivity();
     }
   }
 
   /** Runs the work of an adapter with the real clock. */
   async callAdapter<T>(work: () => Promise<T>): Promise<T> {
-    this.adapterCalls += 1;
-    this.onActivity();
+    this.#adapterCalls += 1;
+    this.#onActivity();
     try {
       return await currentEnvironment.run(undefined, work);
     } finally {
-      this.adapterCalls -= 1;
-      this.onActivity();
+      this.#adapterCalls -= 1;
+      this.#onActivity();
     }
   }
 
@@ -79,10 +82,10 @@ export class ExternalCalls {
   awaitActivity(): Promise<void> {
     return new Promise((resolve) => {
       const timer = realTimers.setTimeout(() => {
-        this.silentTicks += 1;
+        this.#silentTicks += 1;
         resolve();
       }, tickMs);
-      this.endTick = () => {
+      this.#endTick = () => {
         realTimers.clearTimeout(timer);
         resolve();
       };
@@ -90,19 +93,19 @@ export class ExternalCalls {
   }
 
   close(): void {
-    this.isClosed = true;
-    this.endTick?.();
+    this.#isClosed = true;
+    this.#endTick?.();
   }
 
-  private wrapCallback(callback: Method, call: { callbacks: number }): Method {
+  #wrapCallback(callback: Method, call: { callbacks: number }): Method {
     const count = (change: number): void => {
       call.callbacks += change;
-      this.onActivity();
+      this.#onActivity();
     };
     // A proxy keeps the function's `length`, which some drivers inspect.
     return new Proxy(callback, {
       apply: (target, self, values: unknown[]): unknown => {
-        const result = currentEnvironment.run(this.host.environment, () =>
+        const result = currentEnvironment.run(this.#host.environment, () =>
           target.apply(self, values),
         );
         if (result instanceof Promise) {
@@ -116,10 +119,10 @@ export class ExternalCalls {
   }
 
   /** Any activity may have released a lock, so blocked calls are awaited again. */
-  private onActivity(): void {
-    this.silentTicks = 0;
-    this.endTick?.();
-    this.host.wake();
+  #onActivity(): void {
+    this.#silentTicks = 0;
+    this.#endTick?.();
+    this.#host.wake();
   }
 }
 

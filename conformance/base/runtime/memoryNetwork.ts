@@ -17,101 +17,102 @@ interface Entry<Body> {
 }
 
 export class MemoryNetwork<Body> implements Network<Body> {
-  private readonly entries: Entry<Body>[] = [];
-  private readonly receivers = new Map<string, Receiver<Body>>();
+  readonly #entries: Entry<Body>[] = [];
+  readonly #receivers = new Map<string, Receiver<Body>>();
   /** One side of the current partition. Packets between it and any other address are blocked. */
-  private isolated: ReadonlySet<string> = new Set();
+  #isolated: ReadonlySet<string> = new Set();
+  readonly #scheduler: DeliveryScheduler;
+  readonly #faults: NetworkFaults | undefined;
 
-  constructor(
-    private readonly scheduler: DeliveryScheduler,
-    private readonly faults: NetworkFaults | undefined,
-  ) {
+  constructor(scheduler: DeliveryScheduler, faults: NetworkFaults | undefined) {
+    this.#scheduler = scheduler;
+    this.#faults = faults;
     if (faults !== undefined) checkFaults(faults);
   }
 
   get inFlight(): readonly Packet<Body>[] {
-    return this.entries.map(({ packet }) => packet);
+    return this.#entries.map(({ packet }) => packet);
   }
 
   listen(address: string, receiver: Receiver<Body>): void {
-    this.receivers.set(address, receiver);
+    this.#receivers.set(address, receiver);
   }
 
   send(from: string, to: string, body: Body, onReply?: Receiver<Body>): void {
-    this.post({ packet: { from, to, body }, receiver: undefined, onReply });
+    this.#post({ packet: { from, to, body }, receiver: undefined, onReply });
   }
 
   deliver(packet: Packet<Body>): boolean {
-    const entry = this.find(packet);
-    if (entry === undefined || this.isBlocked(entry)) return false;
-    this.remove(entry);
-    this.receive(entry);
+    const entry = this.#find(packet);
+    if (entry === undefined || this.#isBlocked(entry)) return false;
+    this.#remove(entry);
+    this.#receive(entry);
     return true;
   }
 
   drop(packet: Packet<Body>): boolean {
-    const entry = this.find(packet);
-    return entry !== undefined && this.remove(entry);
+    const entry = this.#find(packet);
+    return entry !== undefined && this.#remove(entry);
   }
 
   duplicate(packet: Packet<Body>): boolean {
-    const entry = this.find(packet);
-    if (entry !== undefined) this.enqueue(entry);
+    const entry = this.#find(packet);
+    if (entry !== undefined) this.#enqueue(entry);
     return entry !== undefined;
   }
 
   partition(addresses: Iterable<string>): void {
-    this.isolated = new Set(addresses);
+    this.#isolated = new Set(addresses);
   }
 
   heal(): void {
-    this.isolated = new Set();
+    this.#isolated = new Set();
   }
 
-  private post(entry: Entry<Body>): void {
-    const { loss = 0, duplication = 0 } = this.faults ?? {};
-    if (loss > 0 && this.scheduler.random() < loss) return;
-    this.enqueue(entry);
-    if (duplication > 0 && this.scheduler.random() < duplication) this.enqueue(entry);
+  #post(entry: Entry<Body>): void {
+    const { loss = 0, duplication = 0 } = this.#faults ?? {};
+    if (loss > 0 && this.#scheduler.random() < loss) return;
+    this.#enqueue(entry);
+    if (duplication > 0 && this.#scheduler.random() < duplication) this.#enqueue(entry);
   }
 
-  private enqueue(template: Entry<Body>): void {
+  #enqueue(template: Entry<Body>): void {
     const entry = { ...template, packet: { ...template.packet } };
-    this.entries.push(entry);
-    if (this.faults === undefined) return;
-    const { maxDelayMs = 0 } = this.faults;
+    this.#entries.push(entry);
+    if (this.#faults === undefined) return;
+    const { maxDelayMs = 0 } = this.#faults;
     const arrive = (): void => {
-      if (this.remove(entry) && !this.isBlocked(entry)) this.receive(entry);
+      if (this.#remove(entry) && !this.#isBlocked(entry)) this.#receive(entry);
     };
-    const delayMs = Math.floor(this.scheduler.random() * (maxDelayMs + 1));
-    this.scheduler.schedule(arrive, delayMs, `from ${entry.packet.from} to ${entry.packet.to}`);
+    const delayMs = Math.floor(this.#scheduler.random() * (maxDelayMs + 1));
+    this.#scheduler.schedule(arrive, delayMs, `from ${entry.packet.from} to ${entry.packet.to}`);
   }
 
-  private receive({ packet: { from, to, body }, receiver, onReply }: Entry<Body>): void {
+  #receive({ packet: { from, to, body }, receiver, onReply }: Entry<Body>): void {
     const reply = (replyBody: Body): void =>
-      this.post({
+      this.#post({
         packet: { from: to, to: from, body: replyBody },
         receiver: onReply,
         onReply: undefined,
       });
-    (receiver ?? this.receivers.get(to))?.(body, reply, from);
+    (receiver ?? this.#receivers.get(to))?.(body, reply, from);
   }
 
-  private find(wanted: Packet<Body>): Entry<Body> | undefined {
+  #find(wanted: Packet<Body>): Entry<Body> | undefined {
     return (
-      this.entries.find(({ packet }) => packet === wanted) ??
-      this.entries.find(({ packet }) => isDeepStrictEqual(packet, wanted))
+      this.#entries.find(({ packet }) => packet === wanted) ??
+      this.#entries.find(({ packet }) => isDeepStrictEqual(packet, wanted))
     );
   }
 
-  private remove(entry: Entry<Body>): boolean {
-    const index = this.entries.indexOf(entry);
-    if (index >= 0) this.entries.splice(index, 1);
+  #remove(entry: Entry<Body>): boolean {
+    const index = this.#entries.indexOf(entry);
+    if (index >= 0) this.#entries.splice(index, 1);
     return index >= 0;
   }
 
-  private isBlocked({ packet: { from, to } }: Entry<Body>): boolean {
-    return this.isolated.has(from) !== this.isolated.has(to);
+  #isBlocked({ packet: { from, to } }: Entry<Body>): boolean {
+    return this.#isolated.has(from) !== this.#isolated.has(to);
   }
 }
 

@@ -15,42 +15,42 @@ const nonActionFactor = 50;
 
 export class PollingDetector {
   isPollingStore = false;
-  private factor = nonActionFactor;
-  private clockReads = 0;
-  private storeCalls = 0;
-  private readonly countsByStoreCall = new Map<string, number>();
+  #factor = nonActionFactor;
+  #clockReads = 0;
+  #storeCalls = 0;
+  readonly #countsByStoreCall = new Map<string, number>();
 
   /** Call this when a function of the binding begins. */
   beginCall(isAction: boolean): void {
-    this.factor = isAction ? 1 : nonActionFactor;
+    this.#factor = isAction ? 1 : nonActionFactor;
     this.reset();
   }
 
   reset(): void {
     this.isPollingStore = false;
-    this.clockReads = 0;
-    this.storeCalls = 0;
-    if (this.countsByStoreCall.size > 0) this.countsByStoreCall.clear();
+    this.#clockReads = 0;
+    this.#storeCalls = 0;
+    if (this.#countsByStoreCall.size > 0) this.#countsByStoreCall.clear();
   }
 
   assumeClockPolling(): void {
-    this.clockReads = Infinity;
+    this.#clockReads = Infinity;
   }
 
   /** Returns whether the read takes time. */
   countClockRead(): boolean {
-    this.clockReads += 1;
-    return this.clockReads > clockReadsMax * this.factor;
+    this.#clockReads += 1;
+    return this.#clockReads > clockReadsMax * this.#factor;
   }
 
   /** Returns whether the call takes time. */
   countStoreCall({ method, args }: StoreCall): boolean {
-    this.storeCalls += 1;
-    if (this.isPollingStore || this.storeCalls <= uncomparedStoreCalls * this.factor)
+    this.#storeCalls += 1;
+    if (this.isPollingStore || this.#storeCalls <= uncomparedStoreCalls * this.#factor)
       return this.isPollingStore;
     const key = `${method} ${inspect(args, { depth: 4 })}`;
-    const count = (this.countsByStoreCall.get(key) ?? 0) + 1;
-    this.countsByStoreCall.set(key, count);
+    const count = (this.#countsByStoreCall.get(key) ?? 0) + 1;
+    this.#countsByStoreCall.set(key, count);
     this.isPollingStore = count > equalStoreCallsMax;
     return this.isPollingStore;
   }

@@ -72,12 +72,15 @@ export function choicesOf<C extends Choice>(point: Point<C>): readonly C[] {
 /** Records the decisions that another scheduler makes. */
 export class RecordingScheduler implements Scheduler {
   readonly decisions: Decision[] = [];
+  readonly #scheduler: Scheduler;
 
-  constructor(private readonly scheduler: Scheduler) {}
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler;
+  }
 
   pick<C extends Choice>(point: Point<C>): C | undefined {
     const { fallback } = point;
-    const choice = this.scheduler.pick(point);
+    const choice = this.#scheduler.pick(point);
     if (choice !== undefined && choice !== fallback)
       this.decisions.push({ take: choice.id, ...(fallback && { insteadOf: fallback.id }) });
     return choice;
@@ -90,18 +93,21 @@ export class RecordingScheduler implements Scheduler {
  * or is skipped if it is not possible there.
  */
 export class ReplayScheduler implements Scheduler {
-  private next = 0;
+  #next = 0;
+  readonly #decisions: readonly Decision[];
 
-  constructor(private readonly decisions: readonly Decision[]) {}
+  constructor(decisions: readonly Decision[]) {
+    this.#decisions = decisions;
+  }
 
   pick<C extends Choice>(point: Point<C>): C | undefined {
     const { fallback } = point;
-    for (; this.next < this.decisions.length; this.next += 1) {
-      const { take, insteadOf } = this.decisions[this.next]!;
+    for (; this.#next < this.#decisions.length; this.#next += 1) {
+      const { take, insteadOf } = this.#decisions[this.#next]!;
       if (fallback !== undefined && fallback.id !== insteadOf) break;
       const choice = point.alternatives().find(({ id }) => id === take);
       if (choice === undefined) continue;
-      this.next += 1;
+      this.#next += 1;
       return choice;
     }
     return fallback;

@@ -57,54 +57,56 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   /** Whether a store may now decide the order of events, so that the run may not repeat. */
   hasStoreRace = false;
   readonly generatedIds: Set<string> = new Set();
-  private readonly attachedStores: AttachedStore[] = [];
-  private openingStores = 0;
+  readonly #attachedStores: AttachedStore[] = [];
+  #openingStores = 0;
   /** Without a controller: the latest pause on each connection that keeps its order. */
-  private readonly lastPauses = new Map<object, Promise<void>>();
-  private readonly schedulerSeed: number;
-  private scheduler: FastCheck.Scheduler | undefined;
+  readonly #lastPauses = new Map<object, Promise<void>>();
+  readonly #schedulerSeed: number;
+  #scheduler: FastCheck.Scheduler | undefined;
   /** The pending callbacks of setImmediate by handle, oldest first. */
-  private readonly immediates = new Map<unknown, () => void>();
+  readonly #immediates = new Map<unknown, () => void>();
   /** Node runs the pending immediates between two batches of timers. */
-  private hasRunImmediate = false;
+  #hasRunImmediate = false;
   /** Requests to advance time, oldest first. The deadline is fixed when a request starts. */
-  private readonly advanceRequests: { ms: number; deadline?: number; done: () => void }[] = [];
+  readonly #advanceRequests: { ms: number; deadline?: number; done: () => void }[] = [];
   /** The `reject` function of each call that has not returned. */
-  private readonly pendingCalls = new Set<(error: unknown) => void>();
-  private readonly externalCalls = new ExternalCalls({
+  readonly #pendingCalls = new Set<(error: unknown) => void>();
+  readonly #externalCalls = new ExternalCalls({
     environment: this,
-    hasSuspendedCode: () => this.openPauses > 0 || this.controller?.hasOverlap === true,
-    wake: () => this.wake(),
+    hasSuspendedCode: () => this.#openPauses > 0 || this.controller?.hasOverlap === true,
+    wake: () => this.#wake(),
   });
-  private openPauses = 0;
+  #openPauses = 0;
   /** The number of store methods that are running. A database reads the clock for its own reasons. */
-  private runningStoreCalls = 0;
-  private readonly polling = new PollingDetector();
-  private hasReadClock = false;
-  private loop: Promise<void> | undefined;
-  private busyTurns = 0;
+  #runningStoreCalls = 0;
+  readonly #polling = new PollingDetector();
+  #hasReadClock = false;
+  #loop: Promise<void> | undefined;
+  #busyTurns = 0;
   /** The first exception from a timer or other callback. */
-  private failure: { readonly error: unknown } | undefined;
-  private closed = false;
+  #failure: { readonly error: unknown } | undefined;
+  #closed = false;
   /** Whether the code has asked for a random number. */
   hasDrawn = false;
+  readonly #source: RandomSource;
 
   constructor(
-    private readonly source: RandomSource,
+    source: RandomSource,
     { now = defaultNow, autoAdvance = true }: RuntimeOptions = {},
     readonly storeUse?: StoreUse,
   ) {
+    this.#source = source;
     installGlobals();
     trackFileJobs();
     refuseRealTimeHelpers();
     this.clock = new VirtualClock(now);
     this.autoAdvance = autoAdvance;
-    this.schedulerSeed = source.below(2 ** 31);
+    this.#schedulerSeed = source.below(2 ** 31);
     this.api = {
-      advance: (ms) => this.advance(ms),
+      advance: (ms) => this.#advance(ms),
       nextTimer: () => {
         this.controller?.onAdvance();
-        return this.fireTimerBy(Infinity);
+        return this.#fireTimerBy(Infinity);
       },
       pause: () => this.pause({ kind: 'pause' }),
       interleave: (target, options) => {
@@ -120,16 +122,16 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     };
     // It is enumerable, so that a copy of the interface has it too.
     Reflect.set(this.api, storeHostKey, this);
-    for (const timer of storeUse?.droppedTimers.takeCarried() ?? []) this.adoptTimer(timer);
+    for (const timer of storeUse?.droppedTimers.takeCarried() ?? []) this.#adoptTimer(timer);
   }
 
   get now(): number {
-    this.countClockRead();
+    this.#countClockRead();
     return this.nowMs;
   }
 
   get uptimeMs(): number {
-    this.countClockRead();
+    this.#countClockRead();
     return this.clock.uptimeMs + this.requestTime.elapsedMs;
   }
 
@@ -143,15 +145,15 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
 
   /** What `fail` was first given, if anything. */
   get error(): unknown {
-    return this.failure?.error;
+    return this.#failure?.error;
   }
 
   get isOpeningStore(): boolean {
-    return this.openingStores > 0;
+    return this.#openingStores > 0;
   }
 
   get isServingActions(): boolean {
-    return this.hasBegunAction && !this.closed;
+    return this.hasBegunAction && !this.#closed;
   }
 
   get mayBePreempted(): boolean {
@@ -160,31 +162,31 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
 
   /** Whether code still polls with setImmediate although the runtime has settled. */
   get isBusy(): boolean {
-    return this.immediates.size > 0;
+    return this.#immediates.size > 0;
   }
 
   get isAdvancing(): boolean {
-    return this.advanceRequests.length > 0;
+    return this.#advanceRequests.length > 0;
   }
 
   get awaitsExternalStore(): boolean {
-    return this.externalCalls.isAwaiting;
+    return this.#externalCalls.isAwaiting;
   }
 
   /** Runs a function of the binding inside the runtime. A synchronous result stays synchronous. */
   run<T>(call: () => T | PromiseLike<T>, isAction = false): T | PromiseLike<T> {
-    const earlierFailure = this.failure;
+    const earlierFailure = this.#failure;
     const result = this.enter(call, isAction);
     if (typeof (result as Partial<PromiseLike<T>> | undefined)?.then !== 'function') return result;
     return new Promise<T>((resolve, reject) => {
-      this.pendingCalls.add(reject);
+      this.#pendingCalls.add(reject);
       // The call may be waiting for the answer to a send that was stopped before its first `await`.
-      if (this.failure !== earlierFailure) this.fail(this.error);
-      this.wake();
+      if (this.#failure !== earlierFailure) this.fail(this.error);
+      this.#wake();
       const onSettled =
         <V>(finish: (value: V) => void) =>
         (value: V): void => {
-          this.pendingCalls.delete(reject);
+          this.#pendingCalls.delete(reject);
           finish(value);
         };
       // A lazy thenable starts its work in `then`.
@@ -199,15 +201,15 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     this.hasBegunAction ||= isAction;
     this.isInAction = isAction;
     // A controller may observe the code in the middle of an action that polls.
-    if (isAction || this.controller === undefined) this.polling.beginCall(isAction);
+    if (isAction || this.controller === undefined) this.#polling.beginCall(isAction);
     return currentEnvironment.run(this, call);
   }
 
   /** Resolves when nothing can run unless time passes. Rejects if a callback has thrown. */
   async settle(): Promise<void> {
-    this.wake();
-    await this.loop;
-    if (this.failure !== undefined) throw this.failure.error;
+    this.#wake();
+    await this.#loop;
+    if (this.#failure !== undefined) throw this.#failure.error;
   }
 
   /**
@@ -215,21 +217,21 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
    * for.
    */
   close(): void {
-    if (!this.closed) this.storeUse?.droppedTimers.noteDropped(this.clock.pending);
-    this.closed = true;
-    for (const store of this.attachedStores.splice(0)) store.stop();
-    this.externalCalls.close();
-    this.immediates.clear();
+    if (!this.#closed) this.storeUse?.droppedTimers.noteDropped(this.clock.pending);
+    this.#closed = true;
+    for (const store of this.#attachedStores.splice(0)) store.stop();
+    this.#externalCalls.close();
+    this.#immediates.clear();
     this.clock.reset();
   }
 
   random(): number {
     this.hasDrawn = true;
-    return (this.source.below(2 ** 26) * 2 ** 27 + this.source.below(2 ** 27)) / 2 ** 53;
+    return (this.#source.below(2 ** 26) * 2 ** 27 + this.#source.below(2 ** 27)) / 2 ** 53;
   }
 
   setTimer(callback: () => void, ms: number, repeats: boolean, origin = callback): unknown {
-    return this.setTimerFrom(Function.prototype.toString.call(origin), callback, ms, repeats);
+    return this.#setTimerFrom(Function.prototype.toString.call(origin), callback, ms, repeats);
   }
 
   clearTimer(handle: unknown): void {
@@ -237,36 +239,37 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   }
 
   fireNextTimer(): void {
-    this.runGuarded(() => void this.fireTimerBy(Infinity));
+    this.#runGuarded(() => void this.#fireTimerBy(Infinity));
   }
 
   setImmediate(callback: () => void): unknown {
-    const handle = realTimers.setImmediate(() => this.runOldestImmediate());
-    if (!this.closed) this.immediates.set(handle, AsyncResource.bind(callback));
+    const handle = realTimers.setImmediate(() => this.#runOldestImmediate());
+    if (!this.#closed) this.#immediates.set(handle, AsyncResource.bind(callback));
     return handle;
   }
 
   clearImmediate(handle: unknown): void {
     // The real immediate stays, because it may be the one that runs an older callback.
-    this.immediates.delete(handle);
+    this.#immediates.delete(handle);
   }
 
   schedule(callback: () => void, ms: number, route: string): void {
     const arrive = (): void =>
-      void this.pause({ kind: 'message', route }).then(() => this.runGuarded(callback));
+      void this.pause({ kind: 'message', route }).then(() => this.#runGuarded(callback));
     if (ms === 0) arrive();
     else this.setTimer(arrive, ms, false);
   }
 
   pause(pause: Pause): Promise<void> {
     const isTimed = pause.kind === 'before' && this.autoAdvance && !this.isAdvancing;
-    if (isTimed && this.polling.countStoreCall(pause.storeCall))
+    if (isTimed && this.#polling.countStoreCall(pause.storeCall))
       this.clock.skipTo(this.clock.now + 1);
-    this.wake();
-    const paused = this.controller?.hold(pause) ?? this.pauseAtRandom(pause);
-    this.openPauses += 1;
-    if (this.storeUse !== undefined && this.openPauses > 1) this.storeUse.hasConcurrentCalls = true;
-    const onEnded = (): void => void (this.openPauses -= 1);
+    this.#wake();
+    const paused = this.controller?.hold(pause) ?? this.#pauseAtRandom(pause);
+    this.#openPauses += 1;
+    if (this.storeUse !== undefined && this.#openPauses > 1)
+      this.storeUse.hasConcurrentCalls = true;
+    const onEnded = (): void => void (this.#openPauses -= 1);
     paused.then(onEnded, onEnded);
     return paused;
   }
@@ -280,11 +283,11 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     args: unknown[],
     isExternal: boolean,
   ): Promise<unknown> {
-    this.runningStoreCalls += 1;
+    this.#runningStoreCalls += 1;
     try {
-      return await (isExternal ? this.externalCalls.call(method, args) : method(...args));
+      return await (isExternal ? this.#externalCalls.call(method, args) : method(...args));
     } finally {
-      this.runningStoreCalls -= 1;
+      this.#runningStoreCalls -= 1;
     }
   }
 
@@ -294,17 +297,17 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
 
   async open<T>(store: SharedStore, work: () => Promise<T>): Promise<T> {
     sharedStores.add(store);
-    this.openingStores += 1;
-    return this.awaitStore(work).finally(() => (this.openingStores -= 1));
+    this.#openingStores += 1;
+    return this.awaitStore(work).finally(() => (this.#openingStores -= 1));
   }
 
   attach(store: AttachedStore): void {
-    if (this.closed) store.stop();
-    else this.attachedStores.push(store);
+    if (this.#closed) store.stop();
+    else this.#attachedStores.push(store);
   }
 
   awaitStore<T>(work: () => Promise<T>): Promise<T> {
-    return this.externalCalls.callAdapter(work);
+    return this.#externalCalls.callAdapter(work);
   }
 
   noteBlocked(storeCall: StoreCall, holders: readonly StoreCall[]): void {
@@ -321,95 +324,90 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
   }
 
   fail(error: unknown): void {
-    this.failure ??= { error };
-    for (const reject of this.pendingCalls) reject(error);
-    this.pendingCalls.clear();
+    this.#failure ??= { error };
+    for (const reject of this.#pendingCalls) reject(error);
+    this.#pendingCalls.clear();
   }
 
   /** Tells the stores that the process of the code has died. */
   crash(): void {
-    for (const store of this.attachedStores)
+    for (const store of this.#attachedStores)
       store.crash(new InjectedFault('the process crashed (injected by Bisim)'));
   }
 
   get hasAdapter(): boolean {
-    return this.attachedStores.length > 0;
+    return this.#attachedStores.length > 0;
   }
 
   /** The contents of each store that has an adapter. */
   dumpStores(): Promise<StoreDump[]> {
-    return Promise.all(this.attachedStores.map((store) => store.dump()));
+    return Promise.all(this.#attachedStores.map((store) => store.dump()));
   }
 
-  private pauseAtRandom(pause: Pause): Promise<void> {
+  #pauseAtRandom(pause: Pause): Promise<void> {
     const schedule = (): Promise<void> => {
-      this.wake();
-      return (this.scheduler ??= createScheduler(this.schedulerSeed)).schedule(Promise.resolve());
+      this.#wake();
+      return (this.#scheduler ??= createScheduler(this.#schedulerSeed)).schedule(Promise.resolve());
     };
     const connection = 'storeCall' in pause ? pause.storeCall.connection : undefined;
     if (connection === undefined) return schedule();
-    const paused = this.lastPauses.get(connection)?.then(schedule) ?? schedule();
-    this.lastPauses.set(connection, paused);
+    const paused = this.#lastPauses.get(connection)?.then(schedule) ?? schedule();
+    this.#lastPauses.set(connection, paused);
     return paused;
   }
 
-  private setTimerFrom(
-    source: string,
-    callback: () => void,
-    ms: number,
-    repeats: boolean,
-  ): unknown {
-    if (this.pendingCalls.size > 0) this.wake();
+  #setTimerFrom(source: string, callback: () => void, ms: number, repeats: boolean): unknown {
+    if (this.#pendingCalls.size > 0) this.#wake();
     this.storeUse?.droppedTimers.noteSet(source);
     return this.clock.set(callback, ms, repeats, this.controller?.runningCall(), source);
   }
 
   /** Fires the timer of a module that an earlier instance dropped, and keeps an interval going. */
-  private adoptTimer({ source, callback, delayMs, repeats }: PendingTimer): void {
-    this.runGuarded(() => {
-      if (repeats) this.setTimerFrom(source, callback, delayMs, true);
+  #adoptTimer({ source, callback, delayMs, repeats }: PendingTimer): void {
+    this.#runGuarded(() => {
+      if (repeats) this.#setTimerFrom(source, callback, delayMs, true);
       callback();
     });
   }
 
-  private advance(ms: number): Promise<void> {
+  #advance(ms: number): Promise<void> {
     if (!Number.isSafeInteger(ms) || ms < 0)
       throw new RangeError(`advance needs a non-negative whole number of milliseconds, not ${ms}`);
     this.controller?.onAdvance();
-    this.wake();
-    return new Promise((done) => this.advanceRequests.push({ ms, done }));
+    this.#wake();
+    return new Promise((done) => this.#advanceRequests.push({ ms, done }));
   }
 
-  private countClockRead(): void {
-    if (this.runningStoreCalls > 0) return;
-    this.hasReadClock = true;
-    if (this.polling.countClockRead()) this.clock.skipTo(this.clock.now + 1);
+  #countClockRead(): void {
+    if (this.#runningStoreCalls > 0) return;
+    this.#hasReadClock = true;
+    if (this.#polling.countClockRead()) this.clock.skipTo(this.clock.now + 1);
   }
 
-  private runOldestImmediate(): void {
-    const [oldest] = this.immediates;
+  #runOldestImmediate(): void {
+    const [oldest] = this.#immediates;
     if (oldest === undefined) return;
     if (this.clock.isFiringBatch) {
-      realTimers.setImmediate(() => this.runOldestImmediate());
-      return this.wake();
+      realTimers.setImmediate(() => this.#runOldestImmediate());
+      return this.#wake();
     }
     const [handle, callback] = oldest;
-    this.immediates.delete(handle);
-    this.hasRunImmediate = true;
-    this.runGuarded(callback);
+    this.#immediates.delete(handle);
+    this.#hasRunImmediate = true;
+    this.#runGuarded(callback);
   }
 
   /** Fires the earliest timer if it is due by `deadline`, and returns whether it did. */
-  private fireTimerBy(deadline: number): boolean {
+  #fireTimerBy(deadline: number): boolean {
     const dueMs = this.clock.next?.dueMs;
     if (dueMs === undefined || dueMs > deadline) return false;
     // Code that lets time pass by sleeping is not stuck, however often it reads the clock.
-    if (dueMs > this.clock.now) this.polling.reset();
-    this.hasRunImmediate = false;
+    if (dueMs > this.clock.now) this.#polling.reset();
+    this.#hasRunImmediate = false;
     return this.clock.fireNext();
   }
 
-  private runGuarded(callback: () => void): void {
+  #runGuarded(callback: () => void): void {
     try {
       currentEnvironment.run(this, callback);
     } catch (error) {
@@ -417,71 +415,74 @@ export class SubjectRuntime implements Environment, InterleaveHost, StoreHost {
     }
   }
 
-  private wake(): void {
-    this.loop ??= this.runUntilIdle();
+  #wake(): void {
+    this.#loop ??= this.#runUntilIdle();
   }
 
-  private async runUntilIdle(): Promise<void> {
-    this.busyTurns = 0;
+  async #runUntilIdle(): Promise<void> {
+    this.#busyTurns = 0;
     for (let hasWork = true; hasWork;) {
       await nextTurn();
       if (this.awaitsExternalStore) {
-        await this.externalCalls.awaitActivity();
+        await this.#externalCalls.awaitActivity();
         continue;
       }
       hasWork = false;
-      if (!this.closed) this.runGuarded(() => (hasWork = this.runTurn()));
+      if (!this.#closed) this.#runGuarded(() => (hasWork = this.#runTurn()));
     }
-    this.loop = undefined;
+    this.#loop = undefined;
   }
 
   /** Releases one piece of work. Returns false if there is none. */
-  private runTurn(): boolean {
+  #runTurn(): boolean {
     const { controller, isAdvancing } = this;
-    if (this.scheduler !== undefined && this.scheduler.count() > 0) {
-      if (this.polling.isPollingStore && this.fireTimerBy(this.clock.now)) return true;
-      void this.scheduler.waitNext(1);
+    if (this.#scheduler !== undefined && this.#scheduler.count() > 0) {
+      if (this.#polling.isPollingStore && this.#fireTimerBy(this.clock.now)) return true;
+      void this.#scheduler.waitNext(1);
       return true;
     }
-    const isCallWaiting = !isAdvancing && (controller?.isCallWaiting ?? this.pendingCalls.size > 0);
-    if (this.busyTurns === 0) this.hasReadClock = false;
-    this.busyTurns += 1;
+    const isCallWaiting =
+      !isAdvancing && (controller?.isCallWaiting ?? this.#pendingCalls.size > 0);
+    if (this.#busyTurns === 0) this.#hasReadClock = false;
+    this.#busyTurns += 1;
     const isTimePassing = isAdvancing || (isCallWaiting && this.autoAdvance);
-    if (this.busyTurns <= busyTurnsMax && this.runReady(isTimePassing)) return true;
-    const wasBusy = this.busyTurns > busyTurnsMax;
-    this.busyTurns = 0;
-    if (isAdvancing) return controller?.mayAdvance !== false && this.serveAdvanceRequest();
+    if (this.#busyTurns <= busyTurnsMax && this.#runReady(isTimePassing)) return true;
+    const wasBusy = this.#busyTurns > busyTurnsMax;
+    this.#busyTurns = 0;
+    if (isAdvancing) return controller?.mayAdvance !== false && this.#serveAdvanceRequest();
     if (!isCallWaiting) return false;
-    return isUsingFiles() || this.passTime(wasBusy, controller?.timeLimitMs ?? Infinity);
+    return isUsingFiles() || this.#passTime(wasBusy, controller?.timeLimitMs ?? Infinity);
   }
 
   /** Runs work that is due without advancing time. Returns false if there is none. */
-  private runReady(isTimePassing: boolean): boolean {
+  #runReady(isTimePassing: boolean): boolean {
     const { clock } = this;
-    if (this.isBusy && !this.hasRunImmediate && !clock.isFiringBatch) return true;
+    if (this.isBusy && !this.#hasRunImmediate && !clock.isFiringBatch) return true;
     // A zero delay means "soon". Moving the clock for it when no call waits would shift every
     // deadline against the ticks of the model.
-    return this.fireTimerBy(clock.now) || this.isBusy || (!isTimePassing && clock.fireShortTimer());
+    return (
+      this.#fireTimerBy(clock.now) || this.isBusy || (!isTimePassing && clock.fireShortTimer())
+    );
   }
 
   /** Lets time pass for a waiting call. Returns false if that cannot help it. */
-  private passTime(wasBusy: boolean, limitMs: number): boolean {
+  #passTime(wasBusy: boolean, limitMs: number): boolean {
     if (this.clock.now >= limitMs) return false;
     if (!this.autoAdvance) return wasBusy;
-    if (wasBusy && this.hasReadClock) {
+    if (wasBusy && this.#hasReadClock) {
       // Jumping to the next timer could overshoot the time for which the code is polling.
-      this.polling.assumeClockPolling();
+      this.#polling.assumeClockPolling();
       return true;
     }
-    return this.fireTimerBy(limitMs) || (wasBusy && limitMs === Infinity);
+    return this.#fireTimerBy(limitMs) || (wasBusy && limitMs === Infinity);
   }
 
-  private serveAdvanceRequest(): boolean {
-    const request = this.advanceRequests[0]!;
+  #serveAdvanceRequest(): boolean {
+    const request = this.#advanceRequests[0]!;
     request.deadline ??= this.clock.now + request.ms;
-    if (this.fireTimerBy(request.deadline)) return true;
+    if (this.#fireTimerBy(request.deadline)) return true;
     this.clock.skipTo(request.deadline);
-    this.advanceRequests.shift();
+    this.#advanceRequests.shift();
     request.done();
     return true;
   }

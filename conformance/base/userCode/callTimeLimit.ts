@@ -49,16 +49,18 @@ interface PendingCall {
 
 export class CallTimeLimit {
   /** In no order. A set would hash each new entry, which costs more than most calls. */
-  private readonly pending: PendingCall[] = [];
-  private timer: NodeJS.Timeout | undefined;
-  private tick = 0;
-  private hasEnded = false;
+  readonly #pending: PendingCall[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #tick = 0;
+  #hasEnded = false;
+  readonly #ms: number;
+  readonly #signal: AbortSignal | undefined;
 
   /** `signal` ends the run. */
-  constructor(
-    private readonly ms: number = defaultStepMs,
-    private readonly signal?: AbortSignal,
-  ) {}
+  constructor(ms: number = defaultStepMs, signal?: AbortSignal) {
+    this.#ms = ms;
+    this.#signal = signal;
+  }
 
   /**
    * Applies the time limit to a call's result. A result that is not a promise is returned as is.
@@ -70,21 +72,21 @@ export class CallTimeLimit {
     { isExempt, toError }: CallOptions = {},
   ): Awaitable<T> {
     if (!isPromise(result)) return result;
-    if ((this.hasEnded || this.signal?.aborted === true) && during !== 'stop')
+    if ((this.#hasEnded || this.#signal?.aborted === true) && during !== 'stop')
       return rejectAsEnded(result);
     return new Promise<T>((resolve, reject) => {
-      const index = this.pending.length;
-      const entry: PendingCall = { index, startTick: this.tick, isExempt, during, reject };
-      this.pending.push(entry);
-      if (this.timer === undefined) this.signal?.addEventListener('abort', this.end);
-      this.timer ??= setInterval(() => this.onTick(), Math.max(1, this.ms / ticksPerTimeLimit));
-      if (index === 0) this.timer.ref();
+      const index = this.#pending.length;
+      const entry: PendingCall = { index, startTick: this.#tick, isExempt, during, reject };
+      this.#pending.push(entry);
+      if (this.#timer === undefined) this.#signal?.addEventListener('abort', this.end);
+      this.#timer ??= setInterval(() => this.#onTick(), Math.max(1, this.#ms / ticksPerTimeLimit));
+      if (index === 0) this.#timer.ref();
       result.then(
         (value) => {
-          if (this.removePending(entry)) resolve(value);
+          if (this.#removePending(entry)) resolve(value);
         },
         (error: unknown) => {
-          if (this.removePending(entry)) reject(toError ? toError(error) : error);
+          if (this.#removePending(entry)) reject(toError ? toError(error) : error);
         },
       );
     });
@@ -92,41 +94,41 @@ export class CallTimeLimit {
 
   /** Rejects all pending and future calls, except those to `stop`, which keep their time limit. */
   readonly end = (): void => {
-    this.hasEnded = true;
-    for (const entry of [...this.pending]) {
+    this.#hasEnded = true;
+    for (const entry of [...this.#pending]) {
       if (entry.during === 'stop') continue;
-      this.removePending(entry);
+      this.#removePending(entry);
       entry.reject(new RunEnded('the run has ended'));
     }
-    if (this.pending.length === 0) this.stopTimer();
+    if (this.#pending.length === 0) this.#stopTimer();
   };
 
   /** Removes a call that has settled. Returns false if it was already rejected. */
-  private removePending(entry: PendingCall): boolean {
+  #removePending(entry: PendingCall): boolean {
     if (entry.index === -1) return false;
-    const last = this.pending.pop()!;
-    if (last !== entry) this.pending[(last.index = entry.index)] = last;
+    const last = this.#pending.pop()!;
+    if (last !== entry) this.#pending[(last.index = entry.index)] = last;
     entry.index = -1;
     // The next tick may be days away, and must not keep the process alive.
-    if (this.pending.length === 0) this.timer?.unref();
+    if (this.#pending.length === 0) this.#timer?.unref();
     return true;
   }
 
-  private onTick(): void {
-    this.tick += 1;
-    for (const entry of [...this.pending]) {
-      if (entry.isExempt?.() === true) entry.startTick = this.tick;
-      if (this.tick - entry.startTick <= ticksPerTimeLimit) continue;
-      this.removePending(entry);
-      entry.reject(new NoAnswer(entry.during, this.ms));
+  #onTick(): void {
+    this.#tick += 1;
+    for (const entry of [...this.#pending]) {
+      if (entry.isExempt?.() === true) entry.startTick = this.#tick;
+      if (this.#tick - entry.startTick <= ticksPerTimeLimit) continue;
+      this.#removePending(entry);
+      entry.reject(new NoAnswer(entry.during, this.#ms));
     }
-    if (this.pending.length === 0) this.stopTimer();
+    if (this.#pending.length === 0) this.#stopTimer();
   }
 
-  private stopTimer(): void {
-    this.signal?.removeEventListener('abort', this.end);
-    clearInterval(this.timer);
-    this.timer = undefined;
+  #stopTimer(): void {
+    this.#signal?.removeEventListener('abort', this.end);
+    clearInterval(this.#timer);
+    this.#timer = undefined;
   }
 }
 

@@ -153,7 +153,7 @@ export class ProjectBuild {
   aliasTarget(importer: string, specifier: string): string | undefined {
     const hasCode = (path: string): boolean =>
       isLinked(path) && !/\.d\.[cm]?ts$/.test(path) && candidatesOf(importer, path).length > 0;
-    return this.aliasTargets(importer, specifier).find(hasCode);
+    return this.#aliasTargets(importer, specifier).find(hasCode);
   }
 
   /** Where tsc looks for the types of an import. They may be in a declaration file. */
@@ -161,10 +161,10 @@ export class ProjectBuild {
     const hasTypes = (path: string): boolean =>
       candidatesOf(importer, path).length > 0 ||
       [`${path}.d.ts`, `${path}/index.d.ts`].some(isFile);
-    return this.aliasTargets(importer, specifier).find(hasTypes) ?? specifier;
+    return this.#aliasTargets(importer, specifier).find(hasTypes) ?? specifier;
   }
 
-  private aliasTargets(importer: string, specifier: string): string[] {
+  #aliasTargets(importer: string, specifier: string): string[] {
     const isPath = /^(\.|file:|data:)/.test(specifier) || isAbsolute(specifier);
     const tsconfig = isPath || isBuiltin(specifier) ? undefined : this.editorTsconfigOf(importer);
     if (tsconfig?.options === undefined) return [];

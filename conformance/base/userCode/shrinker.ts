@@ -12,6 +12,11 @@ const shrinkBudgetMs = 10_000;
 export class Shrinker<Case> {
   readonly #deadline = performance.now() + shrinkBudgetMs;
   #runs = 0;
+  readonly #limits: {
+    readonly runsMax: number;
+    readonly signal?: AbortSignal | undefined;
+  };
+  readonly #check: (candidate: Case) => Awaitable<Case | undefined>;
 
   /**
    * `check` runs a case. If the case fails like the original, `check` returns the part of it that
@@ -19,22 +24,25 @@ export class Shrinker<Case> {
    */
   constructor(
     public best: Case,
-    private readonly limits: {
+    limits: {
       readonly runsMax: number;
       readonly signal?: AbortSignal | undefined;
     },
-    private readonly check: (candidate: Case) => Awaitable<Case | undefined>,
-  ) {}
+    check: (candidate: Case) => Awaitable<Case | undefined>,
+  ) {
+    this.#limits = limits;
+    this.#check = check;
+  }
 
   get isExhausted(): boolean {
-    const { runsMax, signal } = this.limits;
+    const { runsMax, signal } = this.#limits;
     return this.#runs >= runsMax || performance.now() > this.#deadline || signal?.aborted === true;
   }
 
   /** Runs one case regardless of the budget, and makes it the best if it fails. */
   async adoptIfFailing(candidate: Case): Promise<boolean> {
     this.#runs += 1;
-    const failing = await this.check(candidate);
+    const failing = await this.#check(candidate);
     this.best = failing ?? this.best;
     return failing !== undefined;
   }

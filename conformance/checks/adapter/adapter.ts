@@ -168,23 +168,25 @@ export class Adapter {
   /**
    * For each action, the possible outcomes of its call. The first is the name sent to the adapter.
    */
-  private readonly outcomes = new Map<string, readonly string[]>();
+  readonly #outcomes = new Map<string, readonly string[]>();
   /**
    * Caches steps by the identity of their arguments, since replay uses one such object per label.
    */
-  private readonly steps = new WeakMap<ActionArguments, ExecStep>();
-  private prepared: Omit<PreparedReplay, 'target'> | undefined;
+  readonly #steps = new WeakMap<ActionArguments, ExecStep>();
+  #prepared: Omit<PreparedReplay, 'target'> | undefined;
+  readonly #options: AdapterOptions;
 
-  constructor(private readonly options: AdapterOptions) {
+  constructor(options: AdapterOptions) {
+    this.#options = options;
     const { command, spec, greeting } = options;
     this.command = command;
     const actions: Record<string, RunningAction<ExecSubject>> = {};
     for (const names of greeting.actions.map((each) => [each].flat())) {
       const perform: RunningAction<ExecSubject> = (subject, args) =>
-        subject.perform(this.stepOf(names, args));
+        subject.perform(this.#stepOf(names, args));
       for (const name of names) {
         actions[name] = perform;
-        this.outcomes.set(name, names);
+        this.#outcomes.set(name, names);
       }
     }
     const binding: RunningBinding<ExecSubject> = {
@@ -204,7 +206,7 @@ export class Adapter {
       // A subject is one instance of the code under test.
       subjects: options.processes,
       stepMs: unlimitedMs,
-      start: (constants, initial) => this.start(constants, initial),
+      start: (constants, initial) => this.#start(constants, initial),
       observe: (subject) => subject.observe(),
       stop: (subject) => subject.stop(),
       close: () => this.restart(),
@@ -216,7 +218,7 @@ export class Adapter {
   gaps(): Gap[] {
     const next =
       'Correct the code so that it stores each element once. If it may repeat them, remove the repetitions in the adapter.';
-    return [...(this.prepared?.replies.variablesWithRepeats ?? [])].map((name) =>
+    return [...(this.#prepared?.replies.variablesWithRepeats ?? [])].map((name) =>
       gap('repeated-element', `${name} had repeated elements, and was read as a set`, {
         name,
         next,
@@ -225,7 +227,7 @@ export class Adapter {
   }
 
   get isBroken(): boolean {
-    return this.options.pool.isBroken;
+    return this.#options.pool.isBroken;
   }
 
   /**
@@ -234,30 +236,30 @@ export class Adapter {
    */
   async prepare(original: Target, signal: AbortSignal): Promise<Target> {
     if (original.type === 'no-spec') return original;
-    const { picks } = this.options;
+    const { picks } = this.#options;
     const { hidden = [], history } = this.binding;
     const hasHistory = history !== undefined;
     const prepared = await prepare(original, { picks, hidden, hasHistory, signal });
-    this.prepared = prepared;
+    this.#prepared = prepared;
     return prepared.target;
   }
 
   get picks(): Picks | undefined {
-    return this.options.picks;
+    return this.#options.picks;
   }
 
   get replyDecoder(): ReplyDecoder {
-    return this.prepared!.replies;
+    return this.#prepared!.replies;
   }
 
   /** Call this instead of `prepare` if the model's states are computed on demand. */
   decodeWith(replies: ReplyDecoder): void {
-    this.prepared = { replies };
+    this.#prepared = { replies };
   }
 
   /** The labels whose arguments exist at a node; undefined if all do. */
   callableLabels(node: number): Int32Array | undefined {
-    return this.prepared?.callableLabels?.[node];
+    return this.#prepared?.callableLabels?.[node];
   }
 
   /**
@@ -267,7 +269,7 @@ export class Adapter {
    */
   announce(subject: ExecSubject, disabledCalls: readonly NamedCall[], step?: NamedCall): void {
     const add = ({ label, args }: NamedCall, isBrief: boolean): void =>
-      subject.announce(this.stepOf(this.outcomes.get(label.action)!, args), isBrief);
+      subject.announce(this.#stepOf(this.#outcomes.get(label.action)!, args), isBrief);
     disabledCalls.forEach((call, i) => add(call, i < disabledCalls.length - 1));
     if (step !== undefined) add(step, false);
   }
@@ -278,7 +280,7 @@ export class Adapter {
    */
   async restart(): Promise<ReplayFailure | undefined> {
     try {
-      await this.options.pool.close();
+      await this.#options.pool.close();
       return undefined;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
@@ -286,12 +288,12 @@ export class Adapter {
     }
   }
 
-  private start(constants: Constants, initial: ModelState): ExecSubject {
-    return new ExecSubject(this.options.pool, this.replyDecoder, startRequest(constants, initial));
+  #start(constants: Constants, initial: ModelState): ExecSubject {
+    return new ExecSubject(this.#options.pool, this.replyDecoder, startRequest(constants, initial));
   }
 
-  private stepOf(outcomes: readonly string[], args: ActionArguments): ExecStep {
-    return this.steps.getOrInsertComputed(args, () => {
+  #stepOf(outcomes: readonly string[], args: ActionArguments): ExecStep {
+    return this.#steps.getOrInsertComputed(args, () => {
       const [text, briefText] = [false, true].map((isBrief) =>
         stepText(outcomes[0]!, args, isBrief),
       );

@@ -45,107 +45,110 @@ interface FailedBatch {
 export class ExecSubject {
   /** What clients saw in the last call that replay has made. */
   events: DecodedReply['events'];
-  private process: AdapterProcess | undefined;
+  #process: AdapterProcess | undefined;
   /**
    * The calls performed or announced. `results[0]` is the reply to the start request, and
    * `results[i + 1]` is the reply to call `i`.
    */
-  private readonly calls: QueuedCall[] = [];
-  private readonly results: DecodedReply[] = [];
-  private performedCount = 0;
+  readonly #calls: QueuedCall[] = [];
+  readonly #results: DecodedReply[] = [];
+  #performedCount = 0;
   /** The state that the adapter reported after the last call that replay has made. */
-  private view: CodeView | undefined;
+  #view: CodeView | undefined;
   /** Set if the process has run calls that replay did not make, or has been discarded. */
-  private mustRewind = false;
-  private failedBatch: FailedBatch | undefined;
-  private isStopped = false;
+  #mustRewind = false;
+  #failedBatch: FailedBatch | undefined;
+  #isStopped = false;
+  readonly #pool: AdapterPool;
+  readonly #replyDecoder: ReplyDecoder;
+  readonly #startRequest: string;
 
-  constructor(
-    private readonly pool: AdapterPool,
-    private readonly replyDecoder: ReplyDecoder,
-    private readonly startRequest: string,
-  ) {}
+  constructor(pool: AdapterPool, replyDecoder: ReplyDecoder, startRequest: string) {
+    this.#pool = pool;
+    this.#replyDecoder = replyDecoder;
+    this.#startRequest = startRequest;
+  }
 
   /** Queues a call that replay is about to make. */
   announce(step: ExecStep, isBrief: boolean): void {
-    this.calls.push({ step, isBrief });
+    this.#calls.push({ step, isBrief });
   }
 
   observe(): CodeView | Promise<CodeView> {
-    if (this.view !== undefined) return this.view;
-    return this.fetch(0).then(() => this.consumeResult(0).view!);
+    if (this.#view !== undefined) return this.#view;
+    return this.#fetch(0).then(() => this.#consumeResult(0).view!);
   }
 
   perform(step: ExecStep): unknown {
-    if (this.calls[this.performedCount]?.step !== step) {
-      this.dropUnconsumedResults();
-      this.calls.length = this.performedCount;
+    if (this.#calls[this.#performedCount]?.step !== step) {
+      this.#dropUnconsumedResults();
+      this.#calls.length = this.#performedCount;
       this.announce(step, false);
     }
-    const index = this.performedCount + 1;
-    if (this.isUsable(index)) return this.completeCall(index);
-    return this.fetch(index).then(() => this.completeCall(index));
+    const index = this.#performedCount + 1;
+    if (this.#isUsable(index)) return this.#completeCall(index);
+    return this.#fetch(index).then(() => this.#completeCall(index));
   }
 
   async stop(): Promise<void> {
-    this.isStopped = true;
-    if (this.process !== undefined) await this.pool.release(this.process);
-    if (this.failedBatch === undefined) return;
-    const { error, calls, elapsedMs } = this.failedBatch;
-    if (error.isTimeout && elapsedMs > this.pool.stepMs / 2) this.pool.isSlow = true;
+    this.#isStopped = true;
+    if (this.#process !== undefined) await this.#pool.release(this.#process);
+    if (this.#failedBatch === undefined) return;
+    const { error, calls, elapsedMs } = this.#failedBatch;
+    if (error.isTimeout && elapsedMs > this.#pool.stepMs / 2) this.#pool.isSlow = true;
     // The batch's timeout is not a fault if the adapter is merely slow. Nor does an unfinished
     // repetition prove anything about it, because the run failed or was interrupted.
-    if (error.isTimeout && (this.pool.isSlow || this.performedCount < calls)) return;
-    this.pool.isBroken = true;
+    if (error.isTimeout && (this.#pool.isSlow || this.#performedCount < calls)) return;
+    this.#pool.isBroken = true;
     const message = `${error.message} on this path, but not when it was repeated step by step: it depends on timing or on earlier paths`;
     throw new AdapterError(message, error.details, error.isTimeout);
   }
 
-  private get isStepByStep(): boolean {
-    return this.failedBatch !== undefined || this.pool.isBroken || this.pool.isSlow;
+  get #isStepByStep(): boolean {
+    return this.#failedBatch !== undefined || this.#pool.isBroken || this.#pool.isSlow;
   }
 
-  private completeCall(index: number): unknown {
-    const result = this.consumeResult(index);
-    this.performedCount = index;
+  #completeCall(index: number): unknown {
+    const result = this.#consumeResult(index);
+    this.#performedCount = index;
     this.events = result.events;
     if (result.refused === true) return false;
     // The request names the first outcome, because the adapter must not learn which one replay
     // expects.
-    const { outcomes } = this.calls[index - 1]!.step;
+    const { outcomes } = this.#calls[index - 1]!.step;
     return outcomes.length === 1 ? true : outcome(result.outcome ?? outcomes[0]!);
   }
 
-  private consumeResult(index: number): DecodedReply {
-    const result = this.results[index]!;
+  #consumeResult(index: number): DecodedReply {
+    const result = this.#results[index]!;
     if (result.error !== undefined) throw new AdapterError(`the adapter failed: ${result.error}`);
-    this.view = result.view ?? this.view;
+    this.#view = result.view ?? this.#view;
     return result;
   }
 
-  private isUsable(index: number): boolean {
+  #isUsable(index: number): boolean {
     return (
-      index < this.results.length &&
-      !this.protocolViolation(index) &&
-      !this.mayHideStateChange(index)
+      index < this.#results.length &&
+      !this.#protocolViolation(index) &&
+      !this.#mayHideStateChange(index)
     );
   }
 
   /** Fetches the result at `index`, and as many later ones as possible. */
-  private async fetch(index: number): Promise<void> {
-    while (!this.isUsable(index)) {
-      if (index >= this.results.length) await this.send(index);
-      else if (this.protocolViolation(index) !== undefined)
-        await this.failProtocol(this.protocolViolation(index)!);
-      else this.retryStepByStep(new AdapterError('a refused step changed the state'));
+  async #fetch(index: number): Promise<void> {
+    while (!this.#isUsable(index)) {
+      if (index >= this.#results.length) await this.#send(index);
+      else if (this.#protocolViolation(index) !== undefined)
+        await this.#failProtocol(this.#protocolViolation(index)!);
+      else this.#retryStepByStep(new AdapterError('a refused step changed the state'));
     }
   }
 
   /** Describes how the result violates the protocol, if it does. */
-  private protocolViolation(index: number): string | undefined {
-    const { invalid, error, view, refused, outcome: outcomeName } = this.results[index]!;
+  #protocolViolation(index: number): string | undefined {
+    const { invalid, error, view, refused, outcome: outcomeName } = this.#results[index]!;
     if (invalid !== undefined || error !== undefined) return invalid;
-    const call = this.calls[index - 1];
+    const call = this.#calls[index - 1];
     if (view === undefined && !(refused === true && call?.isBrief === true))
       return 'the adapter\'s reply has no "state", which only a refusal of a "brief" step may omit';
     if (outcomeName === undefined || call?.step.outcomes.includes(outcomeName) === true)
@@ -157,81 +160,82 @@ export class ExecSubject {
    * Whether this result is a refusal without a state, while a later refusal in the same series
    * reports a changed state. One of those refused calls must then have changed the state.
    */
-  private mayHideStateChange(index: number): boolean {
-    const { results } = this;
+  #mayHideStateChange(index: number): boolean {
+    const results = this.#results;
     if (results[index]!.view !== undefined || results[index]!.error !== undefined) return false;
     // The check of the first refusal in a series already covered the rest.
     if (results[index - 1]!.view === undefined) return false;
     let next = index;
     while (results[next]?.refused === true && results[next]!.view === undefined) next += 1;
     const view = results[next]?.view;
-    return results[next]?.refused === true && view !== this.view;
+    return results[next]?.refused === true && view !== this.#view;
   }
 
-  private async failProtocol(fault: string): Promise<never> {
-    const process = this.process!;
-    this.discardProcess();
-    this.pool.isBroken = true;
+  async #failProtocol(fault: string): Promise<never> {
+    const process = this.#process!;
+    this.#discardProcess();
+    this.#pool.isBroken = true;
     throw await process.fail(() => fault);
   }
 
-  private retryStepByStep(error: AdapterError): void {
-    this.failedBatch = { error, calls: this.calls.length, elapsedMs: 0 };
-    this.dropUnconsumedResults();
+  #retryStepByStep(error: AdapterError): void {
+    this.#failedBatch = { error, calls: this.#calls.length, elapsedMs: 0 };
+    this.#dropUnconsumedResults();
   }
 
-  private dropUnconsumedResults(): void {
-    const retainedCount = this.view === undefined ? 0 : this.performedCount + 1;
-    this.mustRewind ||= this.results.length > retainedCount;
-    this.results.length = Math.min(retainedCount, this.results.length);
+  #dropUnconsumedResults(): void {
+    const retainedCount = this.#view === undefined ? 0 : this.#performedCount + 1;
+    this.#mustRewind ||= this.#results.length > retainedCount;
+    this.#results.length = Math.min(retainedCount, this.#results.length);
   }
 
-  private discardProcess(): void {
-    if (this.process !== undefined) this.pool.remove(this.process);
-    this.process = undefined;
-    this.mustRewind = true;
+  #discardProcess(): void {
+    if (this.#process !== undefined) this.#pool.remove(this.#process);
+    this.#process = undefined;
+    this.#mustRewind = true;
   }
 
-  private async send(index: number): Promise<void> {
-    const from = this.results.length;
-    const to = this.isStepByStep ? index + 1 : this.calls.length + 1;
+  async #send(index: number): Promise<void> {
+    const from = this.#results.length;
+    const to = this.#isStepByStep ? index + 1 : this.#calls.length + 1;
     try {
-      if (this.mustRewind && from > 0) await this.rewind();
-      this.mustRewind = false;
+      if (this.#mustRewind && from > 0) await this.#rewind();
+      this.#mustRewind = false;
       const startedMs = performance.now();
-      for (const line of await this.exchange(from, to))
-        this.results.push(this.replyDecoder.read(line));
-      if (this.failedBatch !== undefined)
-        this.failedBatch.elapsedMs += performance.now() - startedMs;
+      for (const line of await this.#exchange(from, to))
+        this.#results.push(this.#replyDecoder.read(line));
+      if (this.#failedBatch !== undefined)
+        this.#failedBatch.elapsedMs += performance.now() - startedMs;
     } catch (error) {
-      if (!(error instanceof AdapterError) || this.isStopped) throw error;
-      this.discardProcess();
-      if (to - from > 1) return this.retryStepByStep(error);
-      this.pool.isBroken = true;
+      if (!(error instanceof AdapterError) || this.#isStopped) throw error;
+      this.#discardProcess();
+      if (to - from > 1) return this.#retryStepByStep(error);
+      this.#pool.isBroken = true;
       throw error;
     }
   }
 
   /** Brings a process to the state after the calls that replay has made. */
-  private async rewind(): Promise<void> {
+  async #rewind(): Promise<void> {
     let view: CodeView | undefined;
-    for (let index = 0; index < this.results.length; index += 1) {
-      const [line] = await this.exchange(index, index + 1);
-      view = this.replyDecoder.read(line!).view;
+    for (let index = 0; index < this.#results.length; index += 1) {
+      const [line] = await this.#exchange(index, index + 1);
+      view = this.#replyDecoder.read(line!).view;
     }
-    if (view === this.view) return;
+    if (view === this.#view) return;
     const message = 'the adapter reached another state when the same steps were repeated';
-    throw this.failedBatch?.error ?? new AdapterError(message);
+    throw this.#failedBatch?.error ?? new AdapterError(message);
   }
 
   /** Requests the results from index `from` up to `to`. */
-  private async exchange(from: number, to: number): Promise<string[]> {
-    const { pool, isStepByStep } = this;
-    const process = (this.process ??= pool.takeIdle() ?? (await pool.start()));
-    const steps = this.calls
+  async #exchange(from: number, to: number): Promise<string[]> {
+    const pool = this.#pool;
+    const isStepByStep = this.#isStepByStep;
+    const process = (this.#process ??= pool.takeIdle() ?? (await pool.start()));
+    const steps = this.#calls
       .slice(Math.max(0, from - 1), to - 1)
       .map(({ step, isBrief }) => (isBrief && !isStepByStep ? step.briefText : step.text));
-    const text = (from === 0 ? this.startRequest : '') + (steps[0] ? stepsRequest(steps) : '');
+    const text = (from === 0 ? this.#startRequest : '') + (steps[0] ? stepsRequest(steps) : '');
     return process.sendRequest(text, to - from, pool.stepMs);
   }
 }

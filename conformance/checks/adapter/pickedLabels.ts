@@ -32,19 +32,21 @@ interface CompletedCall {
 }
 
 export class PickedLabels {
-  private readonly labels: EdgeLabel[] = [];
-  private readonly labelIndexes = new Map<string, number>();
-  private readonly ids: ValueIds;
+  readonly #labels: EdgeLabel[] = [];
+  readonly #labelIndexes = new Map<string, number>();
+  readonly #ids: ValueIds;
   /** For each of the engine's variables, its column in a state row. */
-  private readonly columns: readonly number[];
+  readonly #columns: readonly number[];
+  readonly #picks: Picks;
+  readonly #values: ValueTable;
+  readonly #variables: readonly string[];
 
-  constructor(
-    private readonly picks: Picks,
-    private readonly values: ValueTable,
-    private readonly variables: readonly string[],
-  ) {
-    this.ids = new ValueIds(values);
-    this.columns = picks.variables.map((name) => variables.indexOf(name));
+  constructor(picks: Picks, values: ValueTable, variables: readonly string[]) {
+    this.#picks = picks;
+    this.#values = values;
+    this.#variables = variables;
+    this.#ids = new ValueIds(values);
+    this.#columns = picks.variables.map((name) => variables.indexOf(name));
   }
 
   async relabelGraph(
@@ -65,7 +67,7 @@ export class PickedLabels {
       // A leaf at the bound of a constraint has no edges, even if actions are enabled there.
       const labels = isOnBound(original, boundedLeaves, node) ? [] : original.labels;
       const completedEdges = labels.flatMap((label, i) =>
-        this.edgesOf(original, node, label, targets[i]!),
+        this.#edgesOf(original, node, label, targets[i]!),
       );
       callableLabels.push(Int32Array.from(completedEdges, ({ label }) => label));
       for (const { label, targetNodes } of completedEdges)
@@ -74,7 +76,7 @@ export class PickedLabels {
     }
     const relabelled: StateGraph = {
       ...original,
-      labels: this.labels,
+      labels: this.#labels,
       edgeOffset,
       edgeLabel: Int32Array.from(edges, ({ label }) => label),
       edgeTarget: Int32Array.from(edges, ({ target }) => target),
@@ -98,8 +100,8 @@ export class PickedLabels {
       if (traceLabel !== undefined && traceLabel.args.length === arity(traceLabel.action))
         return traceLabel;
       const [now, next] = [
-        this.row(original.states, stepIndex),
-        this.row(original.states, stepIndex + 1),
+        this.#row(original.states, stepIndex),
+        this.#row(original.states, stepIndex + 1),
       ];
       const candidates = modelLabels.filter(
         ({ action }) => traceLabel === undefined || action === traceLabel.action,
@@ -107,9 +109,9 @@ export class PickedLabels {
       const hasExplicitArgs = traceLabel && (traceLabel.args.length > 0 || candidates.length === 0);
       const choice = (hasExplicitArgs ? [traceLabel] : candidates)
         .filter((label) => this.hasPicks(label))
-        .flatMap((label) => this.completedCalls(label, now))
+        .flatMap((label) => this.#completedCalls(label, now))
         .find(({ successors }) => successors().some((row) => isSameRow(row, next)));
-      if (choice !== undefined) return this.labels[choice.label];
+      if (choice !== undefined) return this.#labels[choice.label];
       if (traceLabel === undefined) return undefined;
       const message = `step ${stepIndex + 1} of a trace is not a step of ${traceLabel.action}`;
       throw new UsageError('exec-picks', message, 'Check the trace with bisim validate.');
@@ -118,7 +120,7 @@ export class PickedLabels {
   }
 
   hasPicks({ action }: EdgeLabel): boolean {
-    return Object.hasOwn(this.picks.names, action);
+    return Object.hasOwn(this.#picks.names, action);
   }
 
   /**
@@ -126,25 +128,25 @@ export class PickedLabels {
    * that call leads.
    */
   completions(base: EdgeLabel, row: Int32Array): { label: EdgeLabel; rows: Int32Array[] }[] {
-    return this.completedCalls(base, row).map(({ label, successors }) => ({
-      label: this.labels[label]!,
+    return this.#completedCalls(base, row).map(({ label, successors }) => ({
+      label: this.#labels[label]!,
       rows: successors(),
     }));
   }
 
   /** Distributes the targets of one label among the values that its action picks. */
-  private edgesOf(
+  #edgesOf(
     { states }: StateGraph,
     node: number,
     label: EdgeLabel,
     targets: readonly number[],
   ): { readonly label: number; readonly targetNodes: readonly number[] }[] {
     if (!this.hasPicks(label))
-      return [{ label: this.labelIndexOf(label, []), targetNodes: targets }];
-    const completedEdges = this.completedCalls(label, this.row(states, node)).map((choice) => {
+      return [{ label: this.#labelIndexOf(label, []), targetNodes: targets }];
+    const completedEdges = this.#completedCalls(label, this.#row(states, node)).map((choice) => {
       const targetNodes = choice
         .successors()
-        .map((row) => targets.find((target) => isSameRow(row, this.row(states, target))) ?? -1);
+        .map((row) => targets.find((target) => isSameRow(row, this.#row(states, target))) ?? -1);
       return { label: choice.label, targetNodes: [...new Set(targetNodes)] };
     });
     const reachedTargets = new Set(completedEdges.flatMap(({ targetNodes }) => targetNodes));
@@ -153,16 +155,17 @@ export class PickedLabels {
     throw new UsageError('exec-picks', message, unpickableArgumentsAdvice);
   }
 
-  private completedCalls(base: EdgeLabel, row: Int32Array): CompletedCall[] {
-    const { picks, values } = this;
-    const now = this.columns.map((column) => this.ids.value(row[column]!));
-    const args = base.args.map((arg) => this.ids.value(values.intern(arg)));
+  #completedCalls(base: EdgeLabel, row: Int32Array): CompletedCall[] {
+    const picks = this.#picks;
+    const values = this.#values;
+    const now = this.#columns.map((column) => this.#ids.value(row[column]!));
+    const args = base.args.map((arg) => this.#ids.value(values.intern(arg)));
     const byLabel = new Map<number, readonly Value[]>();
     for (const picked of picks.candidates(base.action, args, now))
-      byLabel.set(this.labelIndexOf(base, picked), picked);
+      byLabel.set(this.#labelIndexOf(base, picked), picked);
     const rowOf = (next: readonly Value[]): Int32Array => {
       const result = new Int32Array(row.length);
-      next.forEach((value, i) => (result[this.columns[i]!] = this.ids.idOf(value)));
+      next.forEach((value, i) => (result[this.#columns[i]!] = this.#ids.idOf(value)));
       return result;
     };
     return [...byLabel].map(([label, picked]) => ({
@@ -171,22 +174,23 @@ export class PickedLabels {
     }));
   }
 
-  private labelIndexOf({ action, args }: EdgeLabel, picked: readonly Value[]): number {
-    const { values, labels } = this;
-    const ids = [...args.map((arg) => values.intern(arg)), ...picked.map((v) => this.ids.idOf(v))];
+  #labelIndexOf({ action, args }: EdgeLabel, picked: readonly Value[]): number {
+    const values = this.#values;
+    const labels = this.#labels;
+    const ids = [...args.map((arg) => values.intern(arg)), ...picked.map((v) => this.#ids.idOf(v))];
     const key = `${action} ${ids.join(' ')}`;
-    const existingIndex = this.labelIndexes.get(key);
+    const existingIndex = this.#labelIndexes.get(key);
     if (existingIndex !== undefined) return existingIndex;
     if (labels.length >= labelsMax) {
       const message = `${action} picks among too many values: the model has over ${labelsMax} different calls`;
       throw new UsageError('exec-picks', message, unpickableArgumentsAdvice);
     }
-    this.labelIndexes.set(key, labels.length);
+    this.#labelIndexes.set(key, labels.length);
     return labels.push({ action, args: ids.map((id) => values.value(id)) }) - 1;
   }
 
-  private row(states: Int32Array, index: number): Int32Array {
-    const width = this.variables.length;
+  #row(states: Int32Array, index: number): Int32Array {
+    const width = this.#variables.length;
     return states.subarray(index * width, (index + 1) * width);
   }
 }

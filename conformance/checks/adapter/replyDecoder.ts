@@ -21,38 +21,41 @@ const cachedCharsMax = 64 << 20;
 const internedValuesMax = 1_000_000;
 
 export class ReplyDecoder {
-  private values = new ValueTable();
-  private readonly cache = new Map<string, DecodedReply>();
-  private cachedChars = 0;
+  #values = new ValueTable();
+  readonly #cache = new Map<string, DecodedReply>();
+  #cachedChars = 0;
+  readonly #shape: StateShape;
+  readonly #variables: readonly string[];
+  readonly #hasHistory: boolean;
 
   /**
    * @param variables The variables that every state must have: all of the spec's except hidden
    * ones.
    */
-  constructor(
-    private readonly shape: StateShape,
-    private readonly variables: readonly string[],
-    private readonly hasHistory = false,
-  ) {}
+  constructor(shape: StateShape, variables: readonly string[], hasHistory = false) {
+    this.#shape = shape;
+    this.#variables = variables;
+    this.#hasHistory = hasHistory;
+  }
 
   get variablesWithRepeats(): ReadonlySet<string> {
-    return this.shape.variablesWithRepeats;
+    return this.#shape.variablesWithRepeats;
   }
 
   read(line: string): DecodedReply {
-    const cached = this.cache.get(line);
+    const cached = this.#cache.get(line);
     if (cached !== undefined) return cached;
-    const result = this.decode(line);
-    this.cachedChars += line.length;
+    const result = this.#decode(line);
+    this.#cachedChars += line.length;
     // Copied, because a substring would retain the whole chunk that it was cut from.
-    if (this.cachedChars <= cachedCharsMax) this.cache.set(Buffer.from(line).toString(), result);
+    if (this.#cachedChars <= cachedCharsMax) this.#cache.set(Buffer.from(line).toString(), result);
     return result;
   }
 
   /** Registers a newly found value of a variable of the model, which invalidates the cache. */
   addModelValue(variable: string, value: TlaValue): void {
-    this.shape.addEntry(variable, value);
-    this.clearCache();
+    this.#shape.addEntry(variable, value);
+    this.#clearCache();
   }
 
   /**
@@ -60,32 +63,34 @@ export class ReplyDecoder {
    * from before and after the call are different objects.
    */
   trim(): void {
-    if (this.values.size <= internedValuesMax) return;
-    this.values = new ValueTable();
-    this.clearCache();
+    if (this.#values.size <= internedValuesMax) return;
+    this.#values = new ValueTable();
+    this.#clearCache();
   }
 
-  private clearCache(): void {
-    this.cache.clear();
-    this.cachedChars = 0;
+  #clearCache(): void {
+    this.#cache.clear();
+    this.#cachedChars = 0;
   }
 
-  private decode(line: string): DecodedReply {
+  #decode(line: string): DecodedReply {
     try {
       const { state, ...rest } = parseReply(line);
-      if (rest.events?.length && !this.hasHistory)
+      if (rest.events?.length && !this.#hasHistory)
         throw new BadValueError('it has "events", but the greeting names no "historyModel"');
       return state === undefined || rest.error !== undefined
         ? rest
-        : { ...rest, view: this.viewOf(state) };
+        : { ...rest, view: this.#viewOf(state) };
     } catch (error) {
       if (!(error instanceof BadValueError || error instanceof ValueError)) throw error;
       return { invalid: invalidText('reply', error.message, line) };
     }
   }
 
-  private viewOf(state: Readonly<Record<string, unknown>>): CodeView {
-    const { shape, values, variables } = this;
+  #viewOf(state: Readonly<Record<string, unknown>>): CodeView {
+    const shape = this.#shape;
+    const values = this.#values;
+    const variables = this.#variables;
     const view: Record<string, TlaValue> = {};
     for (const name of variables) {
       if (!Object.hasOwn(state, name)) {

@@ -34,18 +34,20 @@ export class NoGreetingYet extends ModelUndecided {
 
 export class AdapterNodes implements Nodes {
   description!: Description;
-  private process: AdapterProcess | undefined;
-  private readonly parser = new ReplyParser();
-  private readonly interrupt = (): void => void this.process?.fail(() => 'interrupted');
+  #process: AdapterProcess | undefined;
+  readonly #parser = new ReplyParser();
+  readonly #interrupt = (): void => void this.#process?.fail(() => 'interrupted');
+  readonly #options: AdapterOptions;
 
-  private constructor(private readonly options: AdapterOptions) {
-    options.signal.addEventListener('abort', this.interrupt);
+  private constructor(options: AdapterOptions) {
+    this.#options = options;
+    options.signal.addEventListener('abort', this.#interrupt);
   }
 
   static async open(options: AdapterOptions): Promise<AdapterNodes> {
     const nodes = new AdapterNodes(options);
     try {
-      nodes.description = await nodes.spawn();
+      nodes.description = await nodes.#spawn();
       return nodes;
     } catch (error) {
       await nodes.close();
@@ -54,10 +56,10 @@ export class AdapterNodes implements Nodes {
   }
 
   async request(request: ResetRequest | NodeRequest): Promise<Reply> {
-    if (request.op === 'reset' && this.process?.isIdle !== true) await this.spawn();
+    if (request.op === 'reset' && this.#process?.isIdle !== true) await this.#spawn();
     try {
       const node = request.op === 'reset' ? undefined : request.node;
-      const reply = (await this.exchange(request, this.description.stepMs, node)) as Reply | null;
+      const reply = (await this.#exchange(request, this.description.stepMs, node)) as Reply | null;
       if (request.op === 'reset' && typeof reply?.error === 'string')
         throw new NodeError('crash', 'the adapter could not reset its nodes', reply.error);
       return reply!;
@@ -68,14 +70,14 @@ export class AdapterNodes implements Nodes {
   }
 
   async close(): Promise<void> {
-    this.options.signal.removeEventListener('abort', this.interrupt);
-    await this.process?.shutDown(1_000).catch(() => undefined);
+    this.#options.signal.removeEventListener('abort', this.#interrupt);
+    await this.#process?.shutDown(1_000).catch(() => undefined);
   }
 
-  private async spawn(): Promise<Description> {
-    const { command, signal } = this.options;
+  async #spawn(): Promise<Description> {
+    const { command, signal } = this.#options;
     if (signal.aborted) throw new ModelUndecided('interrupted');
-    const greeting = await this.greet();
+    const greeting = await this.#greet();
     if (typeof greeting === 'object' && greeting !== null && 'actions' in greeting)
       throw new UsageError(
         'exec-start',
@@ -92,24 +94,24 @@ export class AdapterNodes implements Nodes {
   }
 
   /** Starts the process, and stops it as soon as it is evident that it will not greet. */
-  private async greet(): Promise<unknown> {
-    const { command, cwd } = this.options;
+  async #greet(): Promise<unknown> {
+    const { command, cwd } = this.#options;
     const watch = new AbortController();
     const reject = (problem: string): void => void process.fail(() => problem);
     let outputLength = 0;
     const onOutput = (text: string): void => {
-      this.options.onOutput?.(text);
+      this.#options.onOutput?.(text);
       if (text.includes(waitNotice)) watch.abort();
       if (watch.signal.aborted) return;
       if ((outputLength += text.length) > earlyOutputMax) reject('it prints without end');
     };
     const process = new AdapterProcess({ words: commandWords(command), cwd, onOutput });
-    this.process = process;
+    this.#process = process;
     const silence = `it has been idle for ${idleSeconds} s, so it does not seem to speak the adapter protocol (a program that is only waiting can print ${waitNotice} first)`;
     if (process.pid !== undefined)
       void staysIdle(process.pid, watch.signal).then((isIdle) => isIdle && reject(silence));
     try {
-      return await this.exchange(hello, startupTimeoutMs);
+      return await this.#exchange(hello, startupTimeoutMs);
     } catch (error) {
       if (error instanceof ModelUndecided) throw new NoGreetingYet(error.message);
       throw error instanceof AdapterError ? noGreeting(command, error, greetingAdvice) : error;
@@ -118,14 +120,14 @@ export class AdapterNodes implements Nodes {
     }
   }
 
-  private async exchange(request: object, limitMs: number, node?: string): Promise<unknown> {
-    const process = this.process!;
+  async #exchange(request: object, limitMs: number, node?: string): Promise<unknown> {
+    const process = this.#process!;
     let line = '';
     try {
       [line = ''] = await process.sendRequest(`${JSON.stringify(request)}\n`, 1, limitMs);
-      return node === undefined ? JSON.parse(line) : this.parser.parse(node, line);
+      return node === undefined ? JSON.parse(line) : this.#parser.parse(node, line);
     } catch (error) {
-      if (this.options.signal.aborted) throw new ModelUndecided('interrupted');
+      if (this.#options.signal.aborted) throw new ModelUndecided('interrupted');
       if (!(error instanceof SyntaxError)) throw error;
       const message = invalidText('reply', 'it is not JSON', line);
       throw new UsageError('cluster', message, 'Print each reply as one line of JSON.');

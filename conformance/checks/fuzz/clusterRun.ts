@@ -106,12 +106,12 @@ export class ClusterRun {
   conflictingAnswers = 0;
   /** A hash of all views and messages so far: one for the start, and one for each event. */
   readonly fingerprints: number[] = [];
-  private fingerprint = 0;
+  #fingerprint = 0;
   /** Called after each event that changed a view. */
   onChange: ((node: string, before: View) => void) | undefined;
-  private readonly viewTexts = new Map<string, string>();
+  readonly #viewTexts = new Map<string, string>();
   /** For each node, the choices that it has skipped since its last event. */
-  private readonly skipped = new Map<string, Set<EventChoice>>();
+  readonly #skipped = new Map<string, Set<EventChoice>>();
   nowMs = 0;
   isStarted = false;
 
@@ -126,22 +126,22 @@ export class ClusterRun {
   async start(): Promise<void> {
     const { nodes, network, rules } = this.setup;
     network.reset();
-    await this.guarded(async () => {
+    await this.#guarded(async () => {
       const detail = this.timeline !== undefined || this.setup.describesMessages === true;
-      await this.request({ op: 'reset', seed: this.seed, detail });
+      await this.#request({ op: 'reset', seed: this.seed, detail });
       for (const node of nodes.description.nodes) {
-        this.skipped.set(node, new Set());
-        await this.call({ op: 'start', node }, 'restart');
+        this.#skipped.set(node, new Set());
+        await this.#call({ op: 'start', node }, 'restart');
       }
       this.isStarted = true;
-      this.fingerprints.push(this.fingerprint);
-      if (!this.isOver && rules !== undefined) this.judge(rules.start(this.views));
+      this.fingerprints.push(this.#fingerprint);
+      if (!this.isOver && rules !== undefined) this.#judge(rules.start(this.views));
     });
   }
 
-  private isPossible(choice: EventChoice): boolean {
+  #isPossible(choice: EventChoice): boolean {
     const { event } = choice;
-    const isSkipped = 'node' in event && this.skipped.get(event.node)!.has(choice);
+    const isSkipped = 'node' in event && this.#skipped.get(event.node)!.has(choice);
     return !isSkipped && this.setup.network.isPossible(event);
   }
 
@@ -152,13 +152,13 @@ export class ClusterRun {
     allowed = (choices: readonly EventChoice[]): readonly EventChoice[] => choices,
   ): Promise<void> {
     const alternatives = (): readonly EventChoice[] => {
-      const possible = this.setup.network.choices.filter((choice) => this.isPossible(choice));
+      const possible = this.setup.network.choices.filter((choice) => this.#isPossible(choice));
       const choices = allowed(possible);
       return choices.length > 0 ? choices : possible;
     };
     const point = { fallback: undefined, alternatives };
     for (let choice; !this.isOver && (choice = scheduler.pick(point));) {
-      if (choice.event.type !== 'proposal' && !(await this.take(choice))) continue;
+      if (choice.event.type !== 'proposal' && !(await this.#take(choice))) continue;
       for (const each of interjections) await each.after(choice);
     }
   }
@@ -170,22 +170,22 @@ export class ClusterRun {
   }
 
   async takeIfPossible(choice: EventChoice): Promise<boolean> {
-    return !this.isOver && this.isPossible(choice) && (await this.take(choice));
+    return !this.isOver && this.#isPossible(choice) && (await this.#take(choice));
   }
 
   /** Returns false if the node skipped the event, which is then not part of the schedule. */
-  private async take(choice: EventChoice): Promise<boolean> {
+  async #take(choice: EventChoice): Promise<boolean> {
     const { event, id } = choice;
     const decision = { take: id };
     this.decisions.push(decision);
     if ('position' in event) this.messages.set(decision, event.link.queue[event.position]!);
-    if ((await this.guarded(() => this.perform(event))) !== false) {
-      this.fingerprints.push(this.fingerprint);
+    if ((await this.#guarded(() => this.#perform(event))) !== false) {
+      this.fingerprints.push(this.#fingerprint);
       return true;
     }
     this.decisions.pop();
     this.replies.pop();
-    if ('node' in event) this.skipped.get(event.node)!.add(choice);
+    if ('node' in event) this.#skipped.get(event.node)!.add(choice);
     return false;
   }
 
@@ -202,7 +202,7 @@ export class ClusterRun {
     this.isOver ||= this.finding !== undefined || finding.kind !== 'rule';
   }
 
-  private async guarded<T>(work: () => Promise<T>): Promise<T | undefined> {
+  async #guarded<T>(work: () => Promise<T>): Promise<T | undefined> {
     try {
       return await work();
     } catch (error) {
@@ -214,14 +214,14 @@ export class ClusterRun {
     }
   }
 
-  private async perform(event: ClusterEvent): Promise<boolean> {
+  async #perform(event: ClusterEvent): Promise<boolean> {
     const { network, nodes } = this.setup;
     this.timeline?.noteNetwork(event);
     switch (event.type) {
       case 'deliver': {
         const { from, to, queue } = event.link;
         const message = queue.splice(event.position, 1)[0]!;
-        await this.call({ op: 'deliver', node: to, from, id: message.id }, 'deliver', message);
+        await this.#call({ op: 'deliver', node: to, from, id: message.id }, 'deliver', message);
         return true;
       }
       case 'drop':
@@ -231,26 +231,26 @@ export class ClusterRun {
         event.link.queue.push(event.link.queue[0]!);
         return true;
       case 'reconnect':
-        await this.reconnect(event.link);
+        await this.#reconnect(event.link);
         return true;
       case 'timeout':
-        return this.timeOut(event.node, event.name);
+        return this.#timeOut(event.node, event.name);
       case 'timer':
       case 'fault': {
         const op = event.type === 'fault' ? 'fault' : 'timer';
-        return this.call({ op, node: event.node, name: event.name }, op);
+        return this.#call({ op, node: event.node, name: event.name }, op);
       }
       case 'change': {
         const { node, name, target, other } = event;
-        return this.call({ op: 'change', node, name, target, other }, 'change');
+        return this.#call({ op: 'change', node, name, target, other }, 'change');
       }
       case 'proposal':
         return false;
       case 'write':
       case 'read':
-        return this.submit(event.type, event.node);
+        return this.#submit(event.type, event.node);
       case 'restart':
-        return this.restart(event.node);
+        return this.#restart(event.node);
       case 'crash':
         for (const { from, queue } of network.links)
           while (
@@ -259,12 +259,12 @@ export class ClusterRun {
             queue.at(-1)!.cause === this.latestEvents.get(from)
           )
             queue.pop();
-        return this.restart(event.node);
+        return this.#restart(event.node);
       case 'outage':
         network.down = event.nodes;
         return true;
       case 'recovery':
-        await this.recover(event.losesMessages);
+        await this.#recover(event.losesMessages);
         return true;
       case 'partition':
         network.side = event.side;
@@ -272,54 +272,54 @@ export class ClusterRun {
       case 'time':
         this.nowMs += nodes.description.tickMs!;
         for (const node of nodes.description.nodes)
-          await this.call({ op: 'time', node, nowMs: this.nowMs }, 'time');
+          await this.#call({ op: 'time', node, nowMs: this.nowMs }, 'time');
         return true;
     }
   }
 
-  private async timeOut(node: string, name: string): Promise<boolean> {
+  async #timeOut(node: string, name: string): Promise<boolean> {
     const before = this.views.get(node)!;
-    const isTaken = await this.call({ op: 'timer', node, name }, 'timer');
+    const isTaken = await this.#call({ op: 'timer', node, name }, 'timer');
     const view = this.views.get(node)!;
     if (compareTerms(view, before) !== 0 || view['role'] !== before['role'])
       this.electionTimeouts.add(name);
     return isTaken;
   }
 
-  private async recover(losesMessages: boolean): Promise<void> {
+  async #recover(losesMessages: boolean): Promise<void> {
     const { network, nodes } = this.setup;
     const { down } = network;
     network.down = [];
     for (const link of losesMessages ? network.links : []) {
       const { from, to } = link;
       if (from >= to || !(down.includes(from) || down.includes(to))) continue;
-      if (nodes.description.network.order === 'fifo') await this.reconnect(link);
+      if (nodes.description.network.order === 'fifo') await this.#reconnect(link);
       else network.disconnect(from, to);
     }
   }
 
-  private async reconnect({ from, to }: Link): Promise<void> {
+  async #reconnect({ from, to }: Link): Promise<void> {
     const { network, nodes } = this.setup;
     network.disconnect(from, to);
     if (!nodes.description.reconnect) return;
-    await this.call({ op: 'reconnect', node: from, peer: to }, 'reconnect');
-    await this.call({ op: 'reconnect', node: to, peer: from }, 'reconnect');
+    await this.#call({ op: 'reconnect', node: from, peer: to }, 'reconnect');
+    await this.#call({ op: 'reconnect', node: to, peer: from }, 'reconnect');
   }
 
   /** A restart breaks the node's connections. An unordered network has none, and retains its messages. */
-  private async restart(node: string): Promise<boolean> {
+  async #restart(node: string): Promise<boolean> {
     const { network, nodes } = this.setup;
     const { description } = nodes;
     const isConnected = description.network.order === 'fifo';
     const peers = isConnected ? description.nodes.filter((each) => each !== node) : [];
     for (const peer of [node, ...peers]) network.disconnect(node, peer);
-    await this.call({ op: 'start', node }, 'restart');
+    await this.#call({ op: 'start', node }, 'restart');
     for (const peer of description.reconnect ? peers : [])
-      await this.call({ op: 'reconnect', node: peer, peer: node }, 'reconnect');
+      await this.#call({ op: 'reconnect', node: peer, peer: node }, 'reconnect');
     return true;
   }
 
-  private async submit(op: 'write' | 'read', node: string): Promise<boolean> {
+  async #submit(op: 'write' | 'read', node: string): Promise<boolean> {
     const { history } = this;
     const id = history.length;
     const ordinal = history.filter((each) => each.op === 'write').length + 1;
@@ -334,7 +334,7 @@ export class ClusterRun {
       status: 'info',
     });
     this.servers[id] = node;
-    const isTaken = await this.call(
+    const isTaken = await this.#call(
       op === 'write' ? { op, node, id, value } : { op, node, id },
       'client',
     );
@@ -342,38 +342,38 @@ export class ClusterRun {
     return isTaken;
   }
 
-  private async request(request: ResetRequest | NodeRequest): Promise<Reply> {
+  async #request(request: ResetRequest | NodeRequest): Promise<Reply> {
     const reply = await this.setup.nodes.request(request);
     this.replies.push(reply);
     return reply;
   }
 
   /** Makes one request of a node, and applies its reply. Returns false if the node skipped it. */
-  private async call(request: NodeRequest, kind: EventKind, message?: Envelope): Promise<boolean> {
+  async #call(request: NodeRequest, kind: EventKind, message?: Envelope): Promise<boolean> {
     const { network, rules } = this.setup;
     const { node } = request;
     if (this.isOver) return true;
     this.timeline?.noteRequest(request, message);
-    const reply = await this.request(request);
-    this.check(request, reply);
+    const reply = await this.#request(request);
+    this.#check(request, reply);
     this.timeline?.noteReply(request, reply);
     if (reply.skipped === true) return false;
-    this.skipped.get(node)!.clear();
+    this.#skipped.get(node)!.clear();
     const [cause, sentBy] = [this.decisions.at(-1), this.timeline?.lastIndex];
     this.latestEvents.set(node, cause);
     reply.sent?.forEach(({ to, id, text }, index) => {
       network.link(node, to).queue.push({ to, id, text, cause, index, sentBy });
     });
-    const acknowledged = this.recordAnswers(reply);
+    const acknowledged = this.#recordAnswers(reply);
     if (acknowledged.length > 0) this.lastServer = node;
     const [view, before] = [reply.view!, this.views.get(node)];
     // Nodes usually return the same object for a view that has not changed.
-    const text = view === before ? this.viewTexts.get(node)! : JSON.stringify(view);
-    const isChanged = text !== this.viewTexts.get(node);
+    const text = view === before ? this.#viewTexts.get(node)! : JSON.stringify(view);
+    const isChanged = text !== this.#viewTexts.get(node);
     const destinations = reply.sent?.map(({ to }) => to).join() ?? '';
-    this.fingerprint = crc32(isChanged ? destinations + text : destinations, this.fingerprint);
+    this.#fingerprint = crc32(isChanged ? destinations + text : destinations, this.#fingerprint);
     this.views.set(node, view);
-    this.viewTexts.set(node, text);
+    this.#viewTexts.set(node, text);
     if (isChanged) this.setup.constantFields?.observe(view);
     this.hasShownLeader ||= claimsToLead(node, view);
     if (!this.isStarted) return true;
@@ -382,12 +382,12 @@ export class ClusterRun {
       rules !== undefined &&
       (isChanged || acknowledged.length > 0 || kind === 'time' || kind === 'restart')
     )
-      this.judge(rules.step({ kind, node, view, nowMs: this.nowMs, acknowledged }), node);
+      this.#judge(rules.step({ kind, node, view, nowMs: this.nowMs, acknowledged }), node);
     if (isChanged) this.onChange?.(node, before!);
     return true;
   }
 
-  private check(request: NodeRequest, reply: Reply): void {
+  #check(request: NodeRequest, reply: Reply): void {
     const adapterError = adapterErrorOf(reply);
     if (adapterError !== undefined)
       throw new UsageError(
@@ -410,7 +410,7 @@ export class ClusterRun {
       );
     if (reply.error === undefined) return;
     // The clients have seen what the node answered before it threw.
-    this.recordAnswers(reply);
+    this.#recordAnswers(reply);
     const lines = reply.error.trim().split('\n');
     // Python ends a traceback with the message, and other languages begin with it.
     const summary = lines[0]!.startsWith('Traceback') ? lines.at(-1)! : lines[0]!;
@@ -423,7 +423,7 @@ export class ClusterRun {
   }
 
   /** Returns the values of the acknowledged writes. */
-  private recordAnswers({ answers }: Reply): number[] {
+  #recordAnswers({ answers }: Reply): number[] {
     const acknowledged: number[] = [];
     for (const { id, ok, result = null } of answers ?? []) {
       const operation = this.history[id]!;
@@ -442,7 +442,7 @@ export class ClusterRun {
     return acknowledged;
   }
 
-  private judge(violations: readonly RuleViolation[], actor?: string): void {
+  #judge(violations: readonly RuleViolation[], actor?: string): void {
     this.observations += 1;
     for (const { rule: name, description, explain } of violations)
       this.report({

@@ -26,54 +26,58 @@ const isUnsaved = (view: View): boolean =>
   );
 
 export class Crashes implements Interjection {
-  private readonly chance: number;
-  private due: { readonly node: string; readonly step: number } | undefined;
+  readonly #chance: number;
+  #due: { readonly node: string; readonly step: number } | undefined;
+  readonly #random: Random;
+  readonly #run: ClusterRun;
 
-  constructor(
-    private readonly random: Random,
-    private readonly run: ClusterRun,
-  ) {
-    this.chance = random.pick(crashChances);
+  constructor(random: Random, run: ClusterRun) {
+    this.#random = random;
+    this.#run = run;
+    this.#chance = random.pick(crashChances);
   }
 
   async after({ id, event }: EventChoice): Promise<void> {
-    const { random, run } = this;
+    const random = this.#random;
+    const run = this.#run;
     const decision = run.decisions.at(-1);
     const node = event.type === 'deliver' ? event.link.to : 'node' in event ? event.node : '';
     const isVisible = decision?.take === id && run.visibleDecisions.has(decision);
-    if (node !== '' && isVisible && this.due === undefined) {
+    if (node !== '' && isVisible && this.#due === undefined) {
       const chance = random.fraction();
-      if (isUnsaved(run.views.get(node)!) && chance < unsavedFactor * this.chance)
-        this.due = { node, step: run.decisions.length + random.pick(unsavedDelays) };
-      else if (chance < this.chance && this.linksFrom(node).length > 0) await this.interrupt(node);
+      if (isUnsaved(run.views.get(node)!) && chance < unsavedFactor * this.#chance)
+        this.#due = { node, step: run.decisions.length + random.pick(unsavedDelays) };
+      else if (chance < this.#chance && this.#linksFrom(node).length > 0)
+        await this.#interrupt(node);
     }
-    if (this.due === undefined || this.due.step > run.decisions.length) return;
-    const { node: victim } = this.due;
-    this.due = undefined;
+    if (this.#due === undefined || this.#due.step > run.decisions.length) return;
+    const { node: victim } = this.#due;
+    this.#due = undefined;
     if (!isUnsaved(run.views.get(victim)!)) return;
     // The harm is in what the others have heard, and a broken connection would lose it.
-    for (const link of this.linksFrom(victim)) await this.deliver(link, link.queue.length);
+    for (const link of this.#linksFrom(victim)) await this.#deliver(link, link.queue.length);
     await run.takeIfPossible(run.setup.network.choiceById.get(`restart at ${victim}`)!);
   }
 
   /** The links that hold messages of the node's latest event. */
-  private linksFrom(node: string): Link[] {
-    const { links } = this.run.setup.network;
-    const cause = this.run.latestEvents.get(node);
+  #linksFrom(node: string): Link[] {
+    const { links } = this.#run.setup.network;
+    const cause = this.#run.latestEvents.get(node);
     return links.filter(
       ({ from, to, queue }) => from === node && to !== node && queue.at(-1)?.cause === cause,
     );
   }
 
-  private async interrupt(node: string): Promise<void> {
-    const { random, run } = this;
-    for (const link of random.below(2) === 0 ? this.linksFrom(node) : [])
-      if (random.below(2) === 0) await this.deliver(link, link.queue.length - random.below(2));
+  async #interrupt(node: string): Promise<void> {
+    const random = this.#random;
+    const run = this.#run;
+    for (const link of random.below(2) === 0 ? this.#linksFrom(node) : [])
+      if (random.below(2) === 0) await this.#deliver(link, link.queue.length - random.below(2));
     await run.takeIfPossible(run.setup.network.choiceById.get(`crash at ${node}`)!);
   }
 
-  private async deliver(link: Link, count: number): Promise<void> {
-    const choice = this.run.setup.network.delivery(link, 0)!;
-    for (let left = count; left > 0; left -= 1) await this.run.takeIfPossible(choice);
+  async #deliver(link: Link, count: number): Promise<void> {
+    const choice = this.#run.setup.network.delivery(link, 0)!;
+    for (let left = count; left > 0; left -= 1) await this.#run.takeIfPossible(choice);
   }
 }

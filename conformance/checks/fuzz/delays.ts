@@ -47,22 +47,24 @@ interface Pause {
  * waiting clients, and then its links resume one by one.
  */
 export class Pauses implements Delays {
-  private steps = 0;
-  private pause: Pause | undefined;
+  #steps = 0;
+  #pause: Pause | undefined;
+  readonly #random: Random;
+  readonly #run: ClusterRun;
 
-  constructor(
-    private readonly random: Random,
-    private readonly run: ClusterRun,
-  ) {}
+  constructor(random: Random, run: ClusterRun) {
+    this.#random = random;
+    this.#run = run;
+  }
 
   allowed(choices: readonly EventChoice[]): readonly EventChoice[] {
-    const steps = (this.steps += 1);
-    const pause = (this.pause ??= this.nextPause(choices));
+    const steps = (this.#steps += 1);
+    const pause = (this.#pause ??= this.#nextPause(choices));
     if (pause === undefined) return choices;
     const { node, faults, overdueSteps, linkDelays } = pause;
-    if (this.run.lastServer !== pause.leader) pause.end = Math.min(pause.end, steps);
+    if (this.#run.lastServer !== pause.leader) pause.end = Math.min(pause.end, steps);
     const overdueEnd = pause.end + overdueSteps;
-    if (steps >= overdueEnd + linkDelayMax) this.pause = undefined;
+    if (steps >= overdueEnd + linkDelayMax) this.#pause = undefined;
     if (faults === 'overflow' && steps < pause.end) {
       const losses = choices.filter(({ event }) => event.type === 'drop' && event.link.to === node);
       if (losses.length > 0) return losses;
@@ -77,8 +79,9 @@ export class Pauses implements Delays {
   }
 
   /** Chooses the receiver of a waiting message, so that the node has an old one when it resumes. */
-  private nextPause(choices: readonly EventChoice[]): Pause | undefined {
-    const { random, run } = this;
+  #nextPause(choices: readonly EventChoice[]): Pause | undefined {
+    const random = this.#random;
+    const run = this.#run;
     const isAnyNode = random.below(leaderWait) === 0;
     const links = deliverableLinks(choices).filter(({ to }) => isAnyNode || to === run.lastServer);
     if (links.length === 0) return undefined;
@@ -88,7 +91,7 @@ export class Pauses implements Delays {
       node,
       leader: run.lastServer,
       faults: random.pick(pauseFaults),
-      end: this.steps + random.pick(pauseLengths),
+      end: this.#steps + random.pick(pauseLengths),
       overdueSteps: random.below(overdueMax),
       linkDelays: new Map(incoming.map((link) => [link, random.below(linkDelayMax)])),
     };
@@ -108,22 +111,21 @@ interface Stall {
  * to be mistaken for a current one when the receiver has just begun a new round.
  */
 export class Stalls implements Delays {
-  private steps = 0;
-  private stall: Stall | undefined;
+  #steps = 0;
+  #stall: Stall | undefined;
+  readonly #random: Random;
 
-  constructor(
-    private readonly random: Random,
-    run: ClusterRun,
-  ) {
+  constructor(random: Random, run: ClusterRun) {
+    this.#random = random;
     run.onChange = (node) => {
-      const { stall } = this;
-      if (stall?.link.to === node && this.steps >= stall.earliestEnd) stall.isOver = true;
+      const stall = this.#stall;
+      if (stall?.link.to === node && this.#steps >= stall.earliestEnd) stall.isOver = true;
     };
   }
 
   allowed(choices: readonly EventChoice[]): readonly EventChoice[] {
-    this.steps += 1;
-    const stall = (this.stall ??= this.nextStall(choices));
+    this.#steps += 1;
+    const stall = (this.#stall ??= this.#nextStall(choices));
     if (stall === undefined) return choices;
     const isStalled = ({ event }: EventChoice): boolean =>
       event.type === 'deliver' && event.link === stall.link;
@@ -132,17 +134,17 @@ export class Stalls implements Delays {
         (each) => !isStalled(each) && (stall.hasFaults || each.rank < faultRank),
       );
     const backlog = choices.filter(isStalled);
-    if (backlog.length === 0) this.stall = undefined;
+    if (backlog.length === 0) this.#stall = undefined;
     return backlog;
   }
 
-  private nextStall(choices: readonly EventChoice[]): Stall | undefined {
-    const { random } = this;
+  #nextStall(choices: readonly EventChoice[]): Stall | undefined {
+    const random = this.#random;
     const links = deliverableLinks(choices);
     if (links.length === 0) return undefined;
     return {
       link: random.pick(links),
-      earliestEnd: this.steps + random.below(stallLengthMax),
+      earliestEnd: this.#steps + random.below(stallLengthMax),
       hasFaults: random.below(2) === 0,
       isOver: false,
     };

@@ -58,48 +58,48 @@ export class Disk extends Map<string, unknown> {
 export class DiskAudit {
   /** Whether a node's `start` is running. Its writes only set up the disk. */
   isStarting = false;
-  private writes = 0;
-  private stops = 0;
-  private crashes = 0;
+  #writes = 0;
+  #stops = 0;
+  #crashes = 0;
   /** The keys that nodes save by setting them again, as opposed to those of an in-memory store. */
-  private readonly rewrittenKeys = new Set<string>();
+  readonly #rewrittenKeys = new Set<string>();
   /** Each with a description of its value, if that is a store. */
-  private readonly keysChangedInPlace = new Map<string, string | undefined>();
-  private readonly keysWithNode = new Set<string>();
-  private hasStopWritten = false;
+  readonly #keysChangedInPlace = new Map<string, string | undefined>();
+  readonly #keysWithNode = new Set<string>();
+  #hasStopWritten = false;
 
   /** Returns the value's content, if the write is audited. */
   noteWrite(key: string, value: unknown, isRewrite: boolean): string | undefined {
-    if (isRewrite && !this.isStarting) this.rewrittenKeys.add(key);
-    return (this.writes += 1) <= auditedWritesMax ? contentOf(value) : undefined;
+    if (isRewrite && !this.isStarting) this.#rewrittenKeys.add(key);
+    return (this.#writes += 1) <= auditedWritesMax ? contentOf(value) : undefined;
   }
 
   /** `volatile` lists the objects that end with the node. */
   noteStop(disk: Disk, volatile: readonly unknown[]): void {
-    if (disk.size === 0 || (this.stops += 1) > auditedStopsMax) return;
+    if (disk.size === 0 || (this.#stops += 1) > auditedStopsMax) return;
     for (const [key, value] of disk) {
-      if (refersTo(value, volatile)) this.keysWithNode.add(key);
-      else if (disk.hasChangedInPlace(key)) this.keysChangedInPlace.set(key, describeStore(value));
+      if (refersTo(value, volatile)) this.#keysWithNode.add(key);
+      else if (disk.hasChangedInPlace(key)) this.#keysChangedInPlace.set(key, describeStore(value));
     }
   }
 
   /** Runs the `stop` handler of a node that has crashed. */
   watchCrash(disk: Disk, stop: () => void): void {
-    if ((this.crashes += 1) > auditedStopsMax) return stop();
+    if ((this.#crashes += 1) > auditedStopsMax) return stop();
     const before = contentOf(disk);
     stop();
-    this.hasStopWritten ||= contentOf(disk) !== before;
+    this.#hasStopWritten ||= contentOf(disk) !== before;
   }
 
   gaps(): Gap[] {
-    const nodeGaps = [...this.keysWithNode].map((name) =>
+    const nodeGaps = [...this.#keysWithNode].map((name) =>
       gap('shared-state', `the disk holds the running node under the key ${name}`, {
         name,
         next: copyAdvice,
       }),
     );
-    const unsavedGaps = [...this.keysChangedInPlace].flatMap(([name, store]) => {
-      if (this.rewrittenKeys.has(name)) {
+    const unsavedGaps = [...this.#keysChangedInPlace].flatMap(([name, store]) => {
+      if (this.#rewrittenKeys.has(name)) {
         const text = `nodes save ${name} with disk.set, but a change without it also reached the disk`;
         return gap('shared-state', text, { name, next: copyAdvice });
       }
@@ -113,6 +113,6 @@ export class DiskAudit {
       name: 'stop',
       next: 'Write to the disk in the handlers, because a real crash runs no code.',
     });
-    return [...nodeGaps, ...unsavedGaps, ...(this.hasStopWritten ? [stopGap] : [])];
+    return [...nodeGaps, ...unsavedGaps, ...(this.#hasStopWritten ? [stopGap] : [])];
   }
 }

@@ -30,38 +30,40 @@ const statesMax = 4_096;
 const variedEventsMax = 40;
 
 export class Guidance {
-  private readonly entries = new Map<number, Entry>();
+  readonly #entries = new Map<number, Entry>();
+  readonly #random: Random;
 
-  constructor(private readonly random: Random) {}
+  constructor(random: Random) {
+    this.#random = random;
+  }
 
   get stateCount(): number {
-    return this.entries.size;
+    return this.#entries.size;
   }
 
   /** `lengths` gives, for each abstract state of the run, the number of events that first led to it. */
   record(run: Prefix, lengths: ReadonlyMap<number, number>): void {
     for (const [state, length] of lengths) {
-      const entry = this.entries.get(state);
+      const entry = this.#entries.get(state);
       if (entry !== undefined) entry.runs += 1;
-      if (entry ? length >= entry.prefix.decisions.length : this.entries.size >= statesMax)
+      if (entry ? length >= entry.prefix.decisions.length : this.#entries.size >= statesMax)
         continue;
       const prefix = { ...run, decisions: run.decisions.slice(0, length) };
-      this.entries.set(state, { runs: entry?.runs ?? 1, prefix });
+      this.#entries.set(state, { runs: entry?.runs ?? 1, prefix });
     }
   }
 
   /** Returns a variation of the schedule to a rare state. */
   pick(): Prefix | undefined {
-    const { random } = this;
-    if (this.entries.size === 0) return undefined;
-    const entry = random.weighted([...this.entries.values()], ({ runs }) => runs ** -2);
+    if (this.#entries.size === 0) return undefined;
+    const entry = this.#random.weighted([...this.#entries.values()], ({ runs }) => runs ** -2);
     entry.runs += 1;
-    return { ...entry.prefix, decisions: this.vary(entry.prefix.decisions) };
+    return { ...entry.prefix, decisions: this.#vary(entry.prefix.decisions) };
   }
 
   /** Either ends the schedule early, or omits one event from some point on, which stalls a link or a timer. */
-  private vary(decisions: readonly Decision[]): Decision[] {
-    const { random } = this;
+  #vary(decisions: readonly Decision[]): Decision[] {
+    const random = this.#random;
     const from = decisions.length - 1 - random.below(Math.min(decisions.length, variedEventsMax));
     if (random.below(2) === 0) return decisions.slice(0, from + 1);
     return decisions.filter(({ take }, i) => i < from || take !== decisions[from]!.take);

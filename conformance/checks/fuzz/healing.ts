@@ -75,48 +75,51 @@ interface Phase {
 }
 
 class Healing {
-  private readonly description: Description;
-  private readonly suspicion: Suspicion;
-  private readonly service: Service;
-  private readonly random: Random;
-  private readonly deliveries: EventChoice[];
-  private readonly timers: EventChoice[];
-  private readonly timeouts: EventChoice[];
+  readonly #description: Description;
+  readonly #suspicion: Suspicion;
+  readonly #service: Service;
+  readonly #random: Random;
+  readonly #deliveries: EventChoice[];
+  readonly #timers: EventChoice[];
+  readonly #timeouts: EventChoice[];
   /** The more timeouts there are, the more slowly the wait grows, so that each has several turns. */
-  private readonly roundsPerWait: number;
-  private round = 0;
+  readonly #roundsPerWait: number;
+  #round = 0;
   /** Whether nodes have returned from an outage, and are yet to catch up. */
-  private isCatchingUp = false;
+  #isCatchingUp = false;
+  readonly #run: ClusterRun;
+  readonly #patience: number;
 
-  constructor(
-    private readonly run: ClusterRun,
-    private readonly patience: number,
-  ) {
-    this.description = run.setup.nodes.description;
-    this.suspicion = new Suspicion(run);
-    this.service = new Service(run, this.suspicion);
-    this.random = new Random(run.seed, crc32(run.setup.network.down.join()));
-    this.deliveries = choicesOf(run, 'deliver').filter(({ kind }) => kind === 'deliver');
-    this.timers = choicesOf(run, 'timer', 'time');
-    this.timeouts = choicesOf(run, 'timeout');
-    this.roundsPerWait = Math.max(4, this.timeouts.length);
+  constructor(run: ClusterRun, patience: number) {
+    this.#run = run;
+    this.#patience = patience;
+    this.#description = run.setup.nodes.description;
+    this.#suspicion = new Suspicion(run);
+    this.#service = new Service(run, this.#suspicion);
+    this.#random = new Random(run.seed, crc32(run.setup.network.down.join()));
+    this.#deliveries = choicesOf(run, 'deliver').filter(({ kind }) => kind === 'deliver');
+    this.#timers = choicesOf(run, 'timer', 'time');
+    this.#timeouts = choicesOf(run, 'timeout');
+    this.#roundsPerWait = Math.max(4, this.#timeouts.length);
   }
 
   async complete(): Promise<ClientOperation | undefined> {
-    const { run, service, random } = this;
+    const run = this.#run;
+    const service = this.#service;
+    const random = this.#random;
     const { down } = run.setup.network;
     for (const choice of choicesOf(run, 'partition'))
       if (choice.kind === 'heal') await run.takeIfPossible(choice);
-    if (down.length > 0) await this.endureOutage(down);
+    if (down.length > 0) await this.#endureOutage(down);
     const cause = down.length > 0 ? `${down.join(', ')} came back` : 'the network healed';
-    if (!(await this.settle(`after ${cause}, the nodes`))) return undefined;
-    this.isCatchingUp = false;
-    if (this.canChangeMembers && random.below(2) === 0) {
+    if (!(await this.#settle(`after ${cause}, the nodes`))) return undefined;
+    this.#isCatchingUp = false;
+    if (this.#canChangeMembers && random.below(2) === 0) {
       service.demandChange(random);
-      if (!(await this.settle('after a further proposal, the healed nodes'))) return undefined;
+      if (!(await this.#settle('after a further proposal, the healed nodes'))) return undefined;
     }
     run.isProgressJudged = true;
-    run.finalMembers = this.suspicion.configuration.members;
+    run.finalMembers = this.#suspicion.configuration.members;
     run.finalView = run.views.get(service.replicas[0]!)!;
     run.unequalField = convergingFields({}, run.finalView).find(
       (field) => service.differingIn(field).length > 0,
@@ -124,20 +127,23 @@ class Healing {
     return service.servedWrite;
   }
 
-  private get canChangeMembers(): boolean {
-    const { nodes, changes } = this.description;
-    const { voters } = configurationOf(this.run.views.get(this.service.replicas[0]!)!, nodes) ?? {};
+  get #canChangeMembers(): boolean {
+    const { nodes, changes } = this.#description;
+    const { voters } =
+      configurationOf(this.#run.views.get(this.#service.replicas[0]!)!, nodes) ?? {};
     // A library may refuse every change that is offered to its last voter.
     return changes.length > 0 && (voters?.length ?? 0) > 1;
   }
 
-  private async endureOutage(down: readonly string[]): Promise<void> {
-    const { run, service, random } = this;
+  async #endureOutage(down: readonly string[]): Promise<void> {
+    const run = this.#run;
+    const service = this.#service;
+    const random = this.#random;
     const { network } = run.setup;
     const subject = `with ${down.join(', ')} down, the other nodes`;
     // A saved schedule may predate the cluster's declaration.
-    const isPromised = down.length <= (this.description.tolerates ?? Infinity);
-    let isServing = isPromised && (await this.settle(subject));
+    const isPromised = down.length <= (this.#description.tolerates ?? Infinity);
+    let isServing = isPromised && (await this.#settle(subject));
     // More writes fill a leader's window, and a compaction after them calls for a snapshot.
     const missedWrites = random.below(2) * (1 + random.below(missedWritesMax));
     for (let left = missedWrites; isServing && left > 0; left -= 1) {
@@ -145,33 +151,35 @@ class Healing {
         for (const choice of choicesOf(run, 'fault'))
           if (random.below(4) > 0) await run.takeIfPossible(choice);
       service.demandWrite();
-      isServing = await this.settle(subject);
+      isServing = await this.#settle(subject);
     }
     run.isOutageJudged = isServing;
-    this.isCatchingUp = true;
-    const { loss } = this.description.network;
+    this.#isCatchingUp = true;
+    const { loss } = this.#description.network;
     await run.takeIfPossible(network.recovery(loss && random.below(4) > 0));
-    for (const node of this.description.restarts && random.below(3) === 0 ? down : [])
+    for (const node of this.#description.restarts && random.below(3) === 0 ? down : [])
       await run.takeIfPossible(network.choiceById.get(`restart at ${node}`)!);
     service.demandReads();
     if (!loss || random.below(2) === 0) return;
     // The first attempt to repair them is lost too, so that it must be repeated.
-    for (const choice of this.timers) await run.takeIfPossible(choice);
-    await this.deliver(1 + random.below(4));
+    for (const choice of this.#timers) await run.takeIfPossible(choice);
+    await this.#deliver(1 + random.below(4));
     await run.takeIfPossible(network.outage(down)!);
     await run.takeIfPossible(network.recovery(true));
   }
 
   /** Returns whether the nodes did all that was asked. If they had to and did not, the run fails. */
-  private async settle(subject: string): Promise<boolean> {
-    const { run, service, round: startedAt } = this;
+  async #settle(subject: string): Promise<boolean> {
+    const run = this.#run;
+    const service = this.#service;
+    const startedAt = this.#round;
     const eventsBefore = run.decisions.length;
     // A leader that backs off exponentially waits about as long again as its follower was away.
-    const roundsMax = this.roundsPerWait * (calmRoundsMin + run.history.length) + 2 * startedAt;
+    const roundsMax = this.#roundsPerWait * (calmRoundsMin + run.history.length) + 2 * startedAt;
     const phase: Phase = {
       subject,
       startedAt,
-      roundsMax: Math.ceil(this.patience * roundsMax),
+      roundsMax: Math.ceil(this.#patience * roundsMax),
       hasOldWrite: service.servedWrite !== undefined,
       states: '',
       changedAt: startedAt,
@@ -179,29 +187,29 @@ class Healing {
       leaderlessRounds: 0,
       hasWithheldTimeout: false,
     };
-    const isServing = await this.runRounds(phase);
+    const isServing = await this.#runRounds(phase);
     if (phase.failure === undefined) return isServing;
-    const promise = this.undeclaredPromiseOf(phase);
-    if (promise === undefined) return this.fail(phase.failure);
+    const promise = this.#undeclaredPromiseOf(phase);
+    if (promise === undefined) return this.#fail(phase.failure);
     run.unkeptPromises.set(promise, phase.failure);
     run.wastedEvents += run.decisions.length - eventsBefore;
     if (promise === 'outage') {
       service.demandWrite();
       if (run.setup.network.down.length > 0) return false;
     }
-    return this.settle(subject);
+    return this.#settle(subject);
   }
 
   /** A promise that the failed phase relied on, although the cluster has not made it. */
-  private undeclaredPromiseOf({ hasWithheldTimeout }: Phase): ProgressPromise | undefined {
-    const { run } = this;
+  #undeclaredPromiseOf({ hasWithheldTimeout }: Phase): ProgressPromise | undefined {
+    const run = this.#run;
     const { network, waivers } = run.setup;
     if (waivers.has('progress')) return undefined;
-    const { awaitedPromise } = this.service;
+    const { awaitedPromise } = this.#service;
     const isDueToOutage = network.down.length > 0 && awaitedPromise !== 'answers';
     const suspects: (ProgressPromise | undefined)[] = [
       isDueToOutage ? 'outage' : awaitedPromise,
-      this.isCatchingUp ? 'outage' : undefined,
+      this.#isCatchingUp ? 'outage' : undefined,
       hasWithheldTimeout ? 'repair' : undefined,
     ];
     return suspects.find(
@@ -209,71 +217,77 @@ class Healing {
     );
   }
 
-  private async runRounds(phase: Phase): Promise<boolean> {
-    const { run, service, suspicion } = this;
+  async #runRounds(phase: Phase): Promise<boolean> {
+    const run = this.#run;
+    const service = this.#service;
+    const suspicion = this.#suspicion;
     const { down } = run.setup.network;
     const { startedAt } = phase;
-    while (!run.isOver && this.hasTime(phase)) {
-      this.round += 1;
-      await this.deliverAll();
-      await service.call(this.round);
-      await this.deliverAll();
+    while (!run.isOver && this.#hasTime(phase)) {
+      this.#round += 1;
+      await this.#deliverAll();
+      await service.call(this.#round);
+      await this.#deliverAll();
       if (run.isOver || (down.length > 0 && !isTolerable(down, run.views))) return false;
       if (service.problem === undefined) return true;
       const { servedWrite } = service;
       if (servedWrite !== undefined && !phase.hasOldWrite)
         suspicion.noteServer(run.servers[servedWrite.process as number]!);
-      for (const choice of this.timers) await run.takeIfPossible(choice);
+      for (const choice of this.#timers) await run.takeIfPossible(choice);
       if (run.hasShownLeader && suspicion.leader === undefined) phase.leaderlessRounds += 1;
-      if (this.isStalled(phase)) await this.timeOut(phase);
+      if (this.#isStalled(phase)) await this.#timeOut(phase);
       if (phase.failure !== undefined) return false;
       // A state that may be excused is not worth the whole wait.
-      const mayEnd = this.round - startedAt === 2 * calmRoundsMin && service.excused.length === 0;
+      const mayEnd = this.#round - startedAt === 2 * calmRoundsMin && service.excused.length === 0;
       if (mayEnd && suspicion.excuse !== undefined) break;
     }
-    return !run.isOver && (service.problem === undefined || this.giveUp(phase));
+    return !run.isOver && (service.problem === undefined || this.#giveUp(phase));
   }
 
-  private hasTime({ startedAt, roundsMax, leaderlessRounds }: Phase): boolean {
-    const rounds = this.round - startedAt;
-    if (this.run.setup.waivers.has('progress'))
+  #hasTime({ startedAt, roundsMax, leaderlessRounds }: Phase): boolean {
+    const rounds = this.#round - startedAt;
+    if (this.#run.setup.waivers.has('progress'))
       return rounds < waivedRoundsMax + Math.min(leaderlessRounds, calmRoundsMin);
     if (rounds < roundsMax) return true;
-    const { leader } = this.suspicion;
+    const { leader } = this.#suspicion;
     return (
       rounds < 1.5 * roundsMax &&
       leader !== undefined &&
-      this.timeouts.some(({ event }) => this.mayBeRetry(event))
+      this.#timeouts.some(({ event }) => this.#mayBeRetry(event))
     );
   }
 
   /** A timeout that has not changed a term or role in this run may only be a retransmission. */
-  private mayBeRetry(event: ClusterEvent): boolean {
-    return event.type === 'timeout' && !this.run.electionTimeouts.has(event.name);
+  #mayBeRetry(event: ClusterEvent): boolean {
+    return event.type === 'timeout' && !this.#run.electionTimeouts.has(event.name);
   }
 
-  private waitOf({ startedAt, leaderlessRounds }: Phase): number {
-    const rounds = this.round - startedAt - leaderlessRounds * (1 - 1 / electionSpeedup);
-    return Math.floor(rounds / this.roundsPerWait);
+  #waitOf({ startedAt, leaderlessRounds }: Phase): number {
+    const rounds = this.#round - startedAt - leaderlessRounds * (1 - 1 / electionSpeedup);
+    return Math.floor(rounds / this.#roundsPerWait);
   }
 
-  private isStalled(phase: Phase): boolean {
-    const { round } = this;
-    const { states } = this.service;
+  #isStalled(phase: Phase): boolean {
+    const round = this.#round;
+    const { states } = this.#service;
     if (states !== phase.states) [phase.states, phase.changedAt] = [states, round];
-    const wait = this.waitOf(phase);
+    const wait = this.#waitOf(phase);
     return (
       round - phase.changedAt >= stalledRounds + wait ||
       round - phase.timedOutAt >= busyRounds + wait
     );
   }
 
-  private async timeOut(phase: Phase): Promise<void> {
-    const { run, round, service, suspicion, timeouts } = this;
-    const needsElections = this.description.needsElections || !run.expects('repair');
+  async #timeOut(phase: Phase): Promise<void> {
+    const run = this.#run;
+    const round = this.#round;
+    const service = this.#service;
+    const suspicion = this.#suspicion;
+    const timeouts = this.#timeouts;
+    const needsElections = this.#description.needsElections || !run.expects('repair');
     const leader = needsElections ? undefined : suspicion.leader;
     phase.hasWithheldTimeout ||= leader !== undefined && timeouts.length > 0;
-    const since = round - silentRounds - this.waitOf(phase);
+    const since = round - silentRounds - this.#waitOf(phase);
     const suspects =
       leader === undefined
         ? run.setup.network.up
@@ -293,76 +307,78 @@ class Healing {
       'node' in event && suspects.includes(event.node);
     const isOverdue = round - phase.startedAt >= phase.roundsMax;
     if ((await takeInTurn(run, timeouts, isDue)) || !isOverdue) return;
-    const summary = this.summaryOf(phase);
-    const fired = await takeInTurn(run, timeouts, (event) => this.mayBeRetry(event));
+    const summary = this.#summaryOf(phase);
+    const fired = await takeInTurn(run, timeouts, (event) => this.#mayBeRetry(event));
     // It was an election after all, and must not get the credit for what follows.
-    if (fired !== undefined && !this.mayBeRetry(fired.event)) phase.failure = summary;
+    if (fired !== undefined && !this.#mayBeRetry(fired.event)) phase.failure = summary;
   }
 
-  private async giveUp(phase: Phase): Promise<false> {
-    const { run, service, suspicion } = this;
+  async #giveUp(phase: Phase): Promise<false> {
+    const run = this.#run;
+    const service = this.#service;
+    const suspicion = this.#suspicion;
     const { excuse, leader, stranded } = suspicion;
-    if (excuse === undefined) phase.failure = this.summaryOf(phase);
+    if (excuse === undefined) phase.failure = this.#summaryOf(phase);
     else run.progressExcuse = excuse;
     if (leader === undefined || excuse === undefined || service.excused.length > 0) return false;
     // The other nodes must still serve and converge, unless a stranded one deposes their leader.
     const before = run.views.get(leader)!;
     service.excused = stranded;
-    const retry = { ...phase, startedAt: this.round, leaderlessRounds: 0 };
-    await this.runRounds(retry);
+    const retry = { ...phase, startedAt: this.#round, leaderlessRounds: 0 };
+    await this.#runRounds(retry);
     service.excused = suspicion.stranded;
     const stays = suspicion.leader === leader && compareTerms(before, run.views.get(leader)!) === 0;
-    if (stays && !this.hasTime(retry)) phase.failure = this.summaryOf(phase);
+    if (stays && !this.#hasTime(retry)) phase.failure = this.#summaryOf(phase);
     service.excused = [];
     return false;
   }
 
-  private summaryOf({ subject, startedAt }: Phase): string | undefined {
-    const { problem } = this.service;
+  #summaryOf({ subject, startedAt }: Phase): string | undefined {
+    const { problem } = this.#service;
     if (problem === undefined) return undefined;
-    const { leader } = this.suspicion;
+    const { leader } = this.#suspicion;
     const reign = leader === undefined ? 'no node leads' : `${leader} leads`;
-    const rounds = `${this.round - startedAt} rounds of timers and messages`;
-    return `${subject} still ${problem} after ${rounds}${this.run.hasShownLeader ? `; ${reign}` : ''}`;
+    const rounds = `${this.#round - startedAt} rounds of timers and messages`;
+    return `${subject} still ${problem} after ${rounds}${this.#run.hasShownLeader ? `; ${reign}` : ''}`;
   }
 
-  private fail(summary: string): false {
-    const { run } = this;
+  #fail(summary: string): false {
+    const run = this.#run;
     run.isProgressJudged = true;
-    run.report({ kind: 'progress', name: 'progress', summary, details: this.advice });
+    run.report({ kind: 'progress', name: 'progress', summary, details: this.#advice });
     return false;
   }
 
   /** How the adapter of a correct cluster can cause the failure. */
-  private get advice(): string | undefined {
-    if (this.service.awaitsOnlyOpenCalls)
+  get #advice(): string | undefined {
+    if (this.#service.awaitsOnlyOpenCalls)
       return 'A call of the library never returned. Count in `openCalls` only the calls that must.';
-    if (this.service.awaitedPromise === 'answers')
+    if (this.#service.awaitedPromise === 'answers')
       return 'If such a node is not meant to serve reads, its handler must return false or call `reply.fail`.';
-    if (this.run.setup.network.down.length > 0)
+    if (this.#run.setup.network.down.length > 0)
       return 'If the cluster does not promise to survive this, set `tolerates` to the number of nodes that may be down. If some nodes do not vote, show `voters` in the views.';
-    return this.suspicion.leader !== undefined &&
-      !this.description.needsElections &&
-      this.run.expects('repair')
+    return this.#suspicion.leader !== undefined &&
+      !this.#description.needsElections &&
+      this.#run.expects('repair')
       ? 'This is usually a real bug: the leader stays, because no election starts at a node that hears it. Set `needsElections` only if the cluster is designed to wait for one.'
       : undefined;
   }
 
-  private deliverAll(): Promise<void> {
-    const { network } = this.run.setup;
+  #deliverAll(): Promise<void> {
+    const { network } = this.#run.setup;
     const links = network.links.filter((link) => !network.isHeld(link));
     const backlog = Math.max(...links.map(({ queue }) => queue.length));
-    return this.deliver(deliveriesPerRound + Math.min(backlog, backlogMax));
+    return this.#deliver(deliveriesPerRound + Math.min(backlog, backlogMax));
   }
 
   /** Each turn delivers one message per link. */
-  private async deliver(turnsMax: number): Promise<void> {
+  async #deliver(turnsMax: number): Promise<void> {
     for (let turn = 0, isBusy = true; isBusy && turn < turnsMax; turn += 1) {
       isBusy = false;
-      for (const choice of this.deliveries) {
+      for (const choice of this.#deliveries) {
         const { link } = choice.event as ClusterEvent & { type: 'deliver' };
-        if (link.queue.length === 0 || !(await this.run.takeIfPossible(choice))) continue;
-        this.suspicion.noteDelivery(link, this.round);
+        if (link.queue.length === 0 || !(await this.#run.takeIfPossible(choice))) continue;
+        this.#suspicion.noteDelivery(link, this.#round);
         isBusy = true;
       }
     }

@@ -42,49 +42,51 @@ const epochMs = 0;
 
 export class LocalNodes implements Nodes {
   readonly description: Description;
-  private readonly limit: CallTimeLimit;
-  private readonly hosts = new Map<string, Host>();
-  private run: ResetRequest = { op: 'reset', seed: 0, detail: false };
-  private nowMs = epochMs;
-  private starts = 0;
-  private hasLeftTimers = false;
-  private hasTimePassed = false;
-  private hasUsedDisk = false;
-  private readonly diskAudit = new DiskAudit();
-  private readonly sharingAudit = new SharingAudit();
-  private messages: unknown[] = [];
-  private sent: SentMessage[] = [];
-  private answers: ClientAnswer[] = [];
-  private readonly timers: ReadonlyMap<string, (node: unknown) => unknown>;
-  private readonly stoppedRuntimes = new WeakSet<object>();
+  readonly #limit: CallTimeLimit;
+  readonly #hosts = new Map<string, Host>();
+  #run: ResetRequest = { op: 'reset', seed: 0, detail: false };
+  #nowMs = epochMs;
+  #starts = 0;
+  #hasLeftTimers = false;
+  #hasTimePassed = false;
+  #hasUsedDisk = false;
+  readonly #diskAudit = new DiskAudit();
+  readonly #sharingAudit = new SharingAudit();
+  #messages: unknown[] = [];
+  #sent: SentMessage[] = [];
+  #answers: ClientAnswer[] = [];
+  readonly #timers: ReadonlyMap<string, (node: unknown) => unknown>;
+  readonly #stoppedRuntimes = new WeakSet<object>();
   /** The first error of the current event that no code caught. */
-  private uncaught: { readonly error: unknown } | undefined;
+  #uncaught: { readonly error: unknown } | undefined;
+  readonly #cluster: AnyCluster;
 
-  constructor(private readonly cluster: AnyCluster) {
+  constructor(cluster: AnyCluster) {
+    this.#cluster = cluster;
     this.description = describe(cluster);
-    this.timers = new Map(Object.entries({ ...cluster.timers, ...cluster.timeouts }));
-    this.limit = new CallTimeLimit(this.description.stepMs);
-    process.on('uncaughtException', this.onUncaught).on('unhandledRejection', this.onUncaught);
+    this.#timers = new Map(Object.entries({ ...cluster.timers, ...cluster.timeouts }));
+    this.#limit = new CallTimeLimit(this.description.stepMs);
+    process.on('uncaughtException', this.#onUncaught).on('unhandledRejection', this.#onUncaught);
   }
 
   async request(request: ResetRequest | NodeRequest): Promise<Reply> {
-    if (request.op === 'reset') return this.reset(request);
-    if (request.op === 'start') this.replaceHost(request.node);
-    const host = this.hosts.get(request.node)!;
+    if (request.op === 'reset') return this.#reset(request);
+    if (request.op === 'start') this.#replaceHost(request.node);
+    const host = this.#hosts.get(request.node)!;
     const { runtime } = host;
-    this.diskAudit.isStarting = request.op === 'start';
-    const sent: SentMessage[] = (this.sent = []);
-    const answers: ClientAnswer[] = (this.answers = []);
+    this.#diskAudit.isStarting = request.op === 'start';
+    const sent: SentMessage[] = (this.#sent = []);
+    const answers: ClientAnswer[] = (this.#answers = []);
     try {
-      let result = runtime.enter(() => this.handle(request, host), true);
+      let result = runtime.enter(() => this.#handle(request, host), true);
       // The promise of a client's operation may wait for messages, so it is not awaited.
       if (isPromise(result))
         result.then(
           (value) => (result = value),
-          (error: unknown) => host.isStopped || (this.uncaught ??= { error }),
+          (error: unknown) => host.isStopped || (this.#uncaught ??= { error }),
         );
-      await this.limit.enforce('action', runtime.settle());
-      if (this.uncaught !== undefined) throw this.uncaught.error;
+      await this.#limit.enforce('action', runtime.settle());
+      if (this.#uncaught !== undefined) throw this.#uncaught.error;
       if (answers.some((answer) => isPromise(answer.result)))
         throw new UsageError(
           'cluster',
@@ -93,8 +95,8 @@ export class LocalNodes implements Nodes {
         );
       if (result === false && sent.length + answers.length === 0 && request.op !== 'deliver')
         return { skipped: true };
-      host.view = this.viewOf(host);
-      this.sharingAudit.noteEvent(this.isViewStale);
+      host.view = this.#viewOf(host);
+      this.#sharingAudit.noteEvent(this.#isViewStale);
       return { view: host.view as Reply['view'], sent, answers };
     } catch (error) {
       if (error instanceof UsageError) throw error;
@@ -105,28 +107,28 @@ export class LocalNodes implements Nodes {
   }
 
   gaps(): Gap[] {
-    const gaps = this.sharingAudit.gaps();
-    if (this.hasLeftTimers && !this.hasTimePassed)
+    const gaps = this.#sharingAudit.gaps();
+    if (this.#hasLeftTimers && !this.#hasTimePassed)
       gaps.push(gap('unfired-timers', 'the timers that the nodes set never fired'));
-    if (this.hasUsedDisk && !this.description.restarts)
+    if (this.#hasUsedDisk && !this.description.restarts)
       gaps.push(
         gap('event-never-happened', 'the nodes write to their disks, but never restart', {
           name: 'restart',
           next: 'Set `restarts: true` in the cluster.',
         }),
       );
-    return this.cluster.restarts === true ? [...gaps, ...this.diskAudit.gaps()] : gaps;
+    return this.#cluster.restarts === true ? [...gaps, ...this.#diskAudit.gaps()] : gaps;
   }
 
   async close(): Promise<void> {
-    await this.reset(this.run);
-    this.limit.end();
-    process.off('uncaughtException', this.onUncaught).off('unhandledRejection', this.onUncaught);
+    await this.#reset(this.#run);
+    this.#limit.end();
+    process.off('uncaughtException', this.#onUncaught).off('unhandledRejection', this.#onUncaught);
   }
 
   /** Returns `host.view` itself if nothing has changed. */
-  private viewOf({ runtime, node, view }: Host): unknown {
-    const current = runtime.enter(() => this.cluster.view(node), false);
+  #viewOf({ runtime, node, view }: Host): unknown {
+    const current = runtime.enter(() => this.#cluster.view(node), false);
     try {
       return copyView(current, view);
     } catch (error) {
@@ -137,107 +139,107 @@ export class LocalNodes implements Nodes {
     }
   }
 
-  private readonly isViewStale = (turn: number): boolean => {
-    const host = [...this.hosts.values()][turn % this.hosts.size]!;
-    return this.viewOf(host) !== host.view;
+  readonly #isViewStale = (turn: number): boolean => {
+    const host = [...this.#hosts.values()][turn % this.#hosts.size]!;
+    return this.#viewOf(host) !== host.view;
   };
 
-  private readonly onUncaught = (error: unknown): void => {
+  readonly #onUncaught = (error: unknown): void => {
     const runtime = currentEnvironment.getStore();
-    if (runtime === undefined || !this.stoppedRuntimes.has(runtime)) this.uncaught ??= { error };
+    if (runtime === undefined || !this.#stoppedRuntimes.has(runtime)) this.#uncaught ??= { error };
   };
 
-  private async reset(run: ResetRequest): Promise<Reply> {
-    for (const host of this.hosts.values()) this.stop(host);
-    this.hosts.clear();
+  async #reset(run: ResetRequest): Promise<Reply> {
+    for (const host of this.#hosts.values()) this.#stop(host);
+    this.#hosts.clear();
     // Errors of the old nodes surface in the next turn, and must not count against the new ones.
     await nextTurn();
-    this.run = run;
-    this.messages = [];
-    this.sharingAudit.startRun();
-    this.nowMs = epochMs;
-    this.starts = 0;
-    this.uncaught = undefined;
+    this.#run = run;
+    this.#messages = [];
+    this.#sharingAudit.startRun();
+    this.#nowMs = epochMs;
+    this.#starts = 0;
+    this.#uncaught = undefined;
     return {};
   }
 
-  private stop(host: Host, isCrash = false): void {
+  #stop(host: Host, isCrash = false): void {
     const { runtime, node, disk } = host;
-    this.hasLeftTimers ||= runtime.clock.next !== undefined;
-    this.hasTimePassed ||= runtime.clock.now > epochMs;
-    this.hasUsedDisk ||= host.disk.size > 0;
+    this.#hasLeftTimers ||= runtime.clock.next !== undefined;
+    this.#hasTimePassed ||= runtime.clock.now > epochMs;
+    this.#hasUsedDisk ||= host.disk.size > 0;
     host.isStopped = true;
-    this.stoppedRuntimes.add(runtime);
-    this.diskAudit.noteStop(disk, [node, host.send]);
+    this.#stoppedRuntimes.add(runtime);
+    this.#diskAudit.noteStop(disk, [node, host.send]);
     const stopNode = (): void => {
       // A node that has crashed need not stop cleanly.
-      if (node !== undefined) attempt(() => runtime.enter(() => this.cluster.stop?.(node), false));
+      if (node !== undefined) attempt(() => runtime.enter(() => this.#cluster.stop?.(node), false));
     };
-    if (isCrash && this.cluster.stop !== undefined) this.diskAudit.watchCrash(disk, stopNode);
+    if (isCrash && this.#cluster.stop !== undefined) this.#diskAudit.watchCrash(disk, stopNode);
     else stopNode();
     runtime.close();
   }
 
-  private replaceHost(name: string): void {
-    const old = this.hosts.get(name);
-    if (old !== undefined) this.stop(old, true);
-    const random = new Random(this.run.seed, (this.starts += 1));
-    const runtime = new SubjectRuntime(random, { now: this.nowMs, autoAdvance: false });
-    this.hosts.set(name, {
+  #replaceHost(name: string): void {
+    const old = this.#hosts.get(name);
+    if (old !== undefined) this.#stop(old, true);
+    const random = new Random(this.#run.seed, (this.#starts += 1));
+    const runtime = new SubjectRuntime(random, { now: this.#nowMs, autoAdvance: false });
+    this.#hosts.set(name, {
       runtime,
-      disk: old?.disk ?? new Disk(this.diskAudit),
+      disk: old?.disk ?? new Disk(this.#diskAudit),
       node: undefined,
       isStopped: false,
     });
   }
 
-  private handle(request: NodeRequest, host: Host): unknown {
-    const { cluster } = this;
+  #handle(request: NodeRequest, host: Host): unknown {
+    const cluster = this.#cluster;
     const { node, runtime, disk } = host;
     switch (request.op) {
       case 'start': {
         const { node: name } = request;
         const peers = this.description.nodes.filter((each) => each !== name);
-        const send = (to: string, message: unknown): void => this.send(host, to, message);
+        const send = (to: string, message: unknown): void => this.#send(host, to, message);
         host.send = send;
         host.node = cluster.start({ name, peers, disk, runtime: runtime.api, send });
         return true;
       }
       case 'deliver':
-        this.sharingAudit.noteDelivery(request.id, this.messages[request.id]);
-        return cluster.receive(node, request.from, this.messages[request.id]);
+        this.#sharingAudit.noteDelivery(request.id, this.#messages[request.id]);
+        return cluster.receive(node, request.from, this.#messages[request.id]);
       case 'timer':
-        return this.timers.get(request.name)!(node);
+        return this.#timers.get(request.name)!(node);
       case 'fault':
         return cluster.faults![request.name]!(node);
       case 'change':
         return cluster.changes![request.name]!(node, request.target, request.other);
       case 'write':
-        return cluster.write!(node, request.value, this.replyTo(host, request));
+        return cluster.write!(node, request.value, this.#replyTo(host, request));
       case 'read':
-        return cluster.read!(node, this.replyTo(host, request));
+        return cluster.read!(node, this.#replyTo(host, request));
       case 'reconnect':
         return void cluster.reconnect!(node, request.peer);
       case 'time':
-        this.nowMs = request.nowMs;
+        this.#nowMs = request.nowMs;
         return runtime.api.advance(Math.max(0, request.nowMs - runtime.clock.now));
     }
   }
 
-  private send(host: Host, to: string, message: unknown): void {
+  #send(host: Host, to: string, message: unknown): void {
     if (host.isStopped) return;
-    const id = this.messages.push(message) - 1;
-    this.sharingAudit.noteSend(id, message);
-    const text = this.run.detail
+    const id = this.#messages.push(message) - 1;
+    this.#sharingAudit.noteSend(id, message);
+    const text = this.#run.detail
       ? inspect(message, { depth: 4, breakLength: Infinity, compact: true })
       : undefined;
-    this.sent.push({ to, id, text });
+    this.#sent.push({ to, id, text });
   }
 
-  private replyTo(host: Host, { op, id }: { op: string; id: number }): ClientReply {
+  #replyTo(host: Host, { op, id }: { op: string; id: number }): ClientReply {
     const answer = (ok: boolean, result?: unknown): void => {
       if (!host.isStopped)
-        this.answers.push({ id, ok, result: op === 'read' ? result : undefined });
+        this.#answers.push({ id, ok, result: op === 'read' ? result : undefined });
     };
     return {
       ok: (result) => answer(true, Array.isArray(result) ? [...(result as number[])] : result),

@@ -95,22 +95,24 @@ export class Network {
   /** The nodes that are partitioned from the others. */
   side: readonly string[] = [];
   down: readonly string[] = [];
-  private readonly linkByEnds = new Map<string, Map<string, Link>>();
-  private readonly changesByProposal = new Map<string, EventChoice[]>();
+  readonly #linkByEnds = new Map<string, Map<string, Link>>();
+  readonly #changesByProposal = new Map<string, EventChoice[]>();
+  readonly #description: Description;
 
-  constructor(private readonly description: Description) {
+  constructor(description: Description) {
+    this.#description = description;
     const { nodes } = description;
     for (const from of nodes)
-      this.linkByEnds.set(from, new Map(nodes.map((to) => [to, { from, to, queue: [] }])));
-    this.links = [...this.linkByEnds.values()].flatMap((links) => [...links.values()]);
-    for (const link of this.links) this.addLinkChoices(link);
-    for (const node of nodes) this.addNodeChoices(node);
-    this.addClusterChoices();
-    this.addOutages();
+      this.#linkByEnds.set(from, new Map(nodes.map((to) => [to, { from, to, queue: [] }])));
+    this.links = [...this.#linkByEnds.values()].flatMap((links) => [...links.values()]);
+    for (const link of this.links) this.#addLinkChoices(link);
+    for (const node of nodes) this.#addNodeChoices(node);
+    this.#addClusterChoices();
+    this.#addOutages();
   }
 
   get up(): readonly string[] {
-    return this.description.nodes.filter((node) => !this.down.includes(node));
+    return this.#description.nodes.filter((node) => !this.down.includes(node));
   }
 
   /** The nodes must be in the cluster's order. */
@@ -123,7 +125,7 @@ export class Network {
   }
 
   link(from: string, to: string): Link {
-    return this.linkByEnds.get(from)!.get(to)!;
+    return this.#linkByEnds.get(from)!.get(to)!;
   }
 
   /** Returns the delivery of the message at a position in the queue, if the link allows it. */
@@ -133,7 +135,7 @@ export class Network {
 
   /** The changes of one name at a node, one for each pair of nodes. */
   changes(node: string, name: string): readonly EventChoice[] {
-    return this.changesByProposal.get(`${name} at ${node}`)!;
+    return this.#changesByProposal.get(`${name} at ${node}`)!;
   }
 
   /** Loses the messages in transit between two nodes. */
@@ -165,7 +167,7 @@ export class Network {
     return queue.length > event.position && !(event.type === 'deliver' && this.isHeld(event.link));
   }
 
-  private add(id: string, kind: keyof typeof ranks, event: ClusterEvent, actor = ''): EventChoice {
+  #add(id: string, kind: keyof typeof ranks, event: ClusterEvent, actor = ''): EventChoice {
     const name = 'name' in event ? ` ${event.name}` : '';
     const choice = { id, actor, kind: kind + name, cost: noCost, rank: ranks[kind], event };
     if (event.type !== 'proposal') this.choiceById.set(id, choice);
@@ -175,31 +177,31 @@ export class Network {
     return choice;
   }
 
-  private addLinkChoices(link: Link): void {
-    const { order, loss, duplication } = this.description.network;
+  #addLinkChoices(link: Link): void {
+    const { order, loss, duplication } = this.#description.network;
     const route = `${link.from} to ${link.to}`;
-    this.add(deliveryId(link, 0), 'deliver', { type: 'deliver', link, position: 0 }, route);
+    this.#add(deliveryId(link, 0), 'deliver', { type: 'deliver', link, position: 0 }, route);
     // A node's messages to itself never leave its machine.
     if (link.from === link.to) return;
     if (duplication)
-      this.add(`duplicate ${route}`, 'duplicate', { type: 'duplicate', link, position: 0 });
+      this.#add(`duplicate ${route}`, 'duplicate', { type: 'duplicate', link, position: 0 });
     if (loss && order === 'fifo')
-      this.add(`reconnect ${route}`, 'reconnect', { type: 'reconnect', link });
+      this.#add(`reconnect ${route}`, 'reconnect', { type: 'reconnect', link });
     if (order === 'fifo') return;
-    if (loss) this.add(`drop ${route}`, 'drop', { type: 'drop', link, position: 0 });
+    if (loss) this.#add(`drop ${route}`, 'drop', { type: 'drop', link, position: 0 });
     for (let position = 1; position <= replayedOvertakeMax; position += 1)
-      this.add(deliveryId(link, position), 'overtake', { type: 'deliver', link, position }, route);
+      this.#add(deliveryId(link, position), 'overtake', { type: 'deliver', link, position }, route);
   }
 
-  private addNodeChoices(node: string): void {
-    const { timers, timeouts, faults, write, read, restarts } = this.description;
+  #addNodeChoices(node: string): void {
+    const { timers, timeouts, faults, write, read, restarts } = this.#description;
     const named = [
       ['timer', timers],
       ['timeout', timeouts],
       ['fault', faults],
     ] as const;
     for (const [type, names] of named)
-      for (const name of names) this.add(`${type} ${name} at ${node}`, type, { type, node, name });
+      for (const name of names) this.#add(`${type} ${name} at ${node}`, type, { type, node, name });
     const plain = [
       ['write', write],
       ['read', read],
@@ -207,45 +209,45 @@ export class Network {
       ['crash', restarts],
     ] as const;
     for (const [type, isOffered] of plain)
-      if (isOffered) this.add(`${type} at ${node}`, type, { type, node });
+      if (isOffered) this.#add(`${type} at ${node}`, type, { type, node });
   }
 
-  private addOutages(): void {
-    const { nodes: all, network } = this.description;
+  #addOutages(): void {
+    const { nodes: all, network } = this.#description;
     for (let set = 1; set < 2 ** all.length - 1; set += 1) {
       const nodes = all.filter((_, index) => (set >> index) % 2 === 1);
-      this.add(outageId(nodes), 'outage', { type: 'outage', nodes });
+      this.#add(outageId(nodes), 'outage', { type: 'outage', nodes });
     }
     for (const losesMessages of network.loss ? [false, true] : [false])
-      this.add(recoveryId(losesMessages), 'recovery', { type: 'recovery', losesMessages });
+      this.#add(recoveryId(losesMessages), 'recovery', { type: 'recovery', losesMessages });
   }
 
-  private addChanges(name: string): void {
-    const { nodes } = this.description;
-    this.add(`change ${name}`, 'change', { type: 'proposal', name });
+  #addChanges(name: string): void {
+    const { nodes } = this.#description;
+    this.#add(`change ${name}`, 'change', { type: 'proposal', name });
     const pairs = nodes.flatMap((target) =>
       nodes.filter((other) => other !== target).map((other) => ({ target, other })),
     );
     for (const node of nodes) {
       const choices = pairs.map(({ target, other }) => {
         const id = `change ${name} ${target}, ${other} at ${node}`;
-        return this.add(id, 'change', { type: 'change', node, name, target, other });
+        return this.#add(id, 'change', { type: 'change', node, name, target, other });
       });
-      this.changesByProposal.set(`${name} at ${node}`, choices);
+      this.#changesByProposal.set(`${name} at ${node}`, choices);
     }
   }
 
-  private addClusterChoices(): void {
-    const { nodes, network, tickMs, changes } = this.description;
-    for (const name of changes) this.addChanges(name);
-    if (typeof tickMs === 'number') this.add('time passes', 'time', { type: 'time' });
+  #addClusterChoices(): void {
+    const { nodes, network, tickMs, changes } = this.#description;
+    for (const name of changes) this.#addChanges(name);
+    if (typeof tickMs === 'number') this.#add('time passes', 'time', { type: 'time' });
     if (!network.partitions || nodes.length < 2) return;
-    this.add('heal', 'heal', { type: 'partition', side: [] });
+    this.#add('heal', 'heal', { type: 'partition', side: [] });
     // Every minority that is contiguous in the list of nodes.
     for (let size = 1; size <= nodes.length / 2; size += 1) {
       for (const first of nodes.keys()) {
         const side = [...nodes, ...nodes].slice(first, first + size);
-        this.add(`isolate ${side.join(', ')}`, 'partition', { type: 'partition', side });
+        this.#add(`isolate ${side.join(', ')}`, 'partition', { type: 'partition', side });
       }
     }
   }

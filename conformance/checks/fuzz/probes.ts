@@ -22,27 +22,27 @@ export class Probes {
   /** The first repeated run in which a node crashed or hung. Its schedule is as valid as any other. */
   failedRun: ClusterRun | undefined;
   /** For each kind of event that has not had a visible effect yet, some runs in which it occurred. */
-  private readonly runsByIdleKind: Map<string, ClusterRun[]>;
-  private readonly runsWithLists: ClusterRun[] = [];
-  private readonly setup: RunSetup;
+  readonly #runsByIdleKind: Map<string, ClusterRun[]>;
+  readonly #runsWithLists: ClusterRun[] = [];
+  readonly #setup: RunSetup;
 
   constructor({ nodes, network, waivers }: RunSetup) {
-    this.setup = { nodes, network, waivers, rules: undefined };
+    this.#setup = { nodes, network, waivers, rules: undefined };
     const handled = network.choices.filter(({ event }) => handlerTypes.includes(event.type));
-    this.runsByIdleKind = new Map(handled.map(({ kind }) => [kind, []]));
+    this.#runsByIdleKind = new Map(handled.map(({ kind }) => [kind, []]));
   }
 
   observe(run: ClusterRun): void {
     const { decisions, fingerprints, visibleDecisions } = run;
-    if (this.runsWithLists.length < reversalRunsMax && listsOf(run).some(hasOrder))
-      this.runsWithLists.push(run);
-    if (this.runsByIdleKind.size === 0) return;
+    if (this.#runsWithLists.length < reversalRunsMax && listsOf(run).some(hasOrder))
+      this.#runsWithLists.push(run);
+    if (this.#runsByIdleKind.size === 0) return;
     for (const [index, decision] of decisions.entries()) {
-      const kind = this.kindOf(decision);
-      const runs = this.runsByIdleKind.get(kind);
+      const kind = this.#kindOf(decision);
+      const runs = this.#runsByIdleKind.get(kind);
       if (runs === undefined) continue;
       if (fingerprints[index] !== fingerprints[index + 1] || visibleDecisions.has(decision))
-        this.runsByIdleKind.delete(kind);
+        this.#runsByIdleKind.delete(kind);
       else if (runs.length < omissionRunsMax && runs.at(-1) !== run) runs.push(run);
     }
   }
@@ -50,14 +50,14 @@ export class Probes {
   /** A probe that `shouldStop` ends gives no gap. */
   async gaps(shouldStop: () => boolean): Promise<Gap[]> {
     const gaps: Gap[] = [];
-    for (const [name, runs] of this.runsByIdleKind) {
-      if (runs.length === 0 || (await this.mayHaveEffect(name, runs, shouldStop))) continue;
+    for (const [name, runs] of this.#runsByIdleKind) {
+      if (runs.length === 0 || (await this.#mayHaveEffect(name, runs, shouldStop))) continue;
       const text = `the event "${name}" never affected a view, a message or an answer`;
       const next =
         "Make its handler call the node's code. If it does, return what it changes from `view`.";
       gaps.push(gap('event-never-happened', text, { name, next }));
     }
-    if (await this.isOrderedByValue(shouldStop))
+    if (await this.#isOrderedByValue(shouldStop))
       gaps.push(
         gap('incomplete-view', 'the order in `applied` or in a read depends on the values', {
           name: 'order',
@@ -67,38 +67,38 @@ export class Probes {
     return gaps;
   }
 
-  private kindOf({ take }: { readonly take: string }): string {
-    return this.setup.network.choiceById.get(take)!.kind;
+  #kindOf({ take }: { readonly take: string }): string {
+    return this.#setup.network.choiceById.get(take)!.kind;
   }
 
-  private async mayHaveEffect(
+  async #mayHaveEffect(
     kind: string,
     runs: readonly ClusterRun[],
     shouldStop: () => boolean,
   ): Promise<boolean> {
     // A final restart of every node shows what is on its disk.
-    const restarts = this.setup.network.choices
+    const restarts = this.#setup.network.choices
       .filter(({ event }) => event.type === 'restart')
       .map(({ id }) => ({ take: id }));
     for (const { seed, decisions } of runs) {
       if (shouldStop()) return true;
       const outcome = async (taken: typeof decisions): Promise<unknown> => {
-        const run = await replaySchedule(this.setup, { seed, decisions: [...taken, ...restarts] });
+        const run = await replaySchedule(this.#setup, { seed, decisions: [...taken, ...restarts] });
         if (run.finding !== undefined) this.failedRun ??= run;
         return outcomeOf(run);
       };
-      const others = decisions.filter((decision) => this.kindOf(decision) !== kind);
+      const others = decisions.filter((decision) => this.#kindOf(decision) !== kind);
       if (!isDeepStrictEqual(await outcome(others), await outcome(decisions))) return true;
     }
     return false;
   }
 
-  private async isOrderedByValue(shouldStop: () => boolean): Promise<boolean> {
-    for (const run of this.runsWithLists) {
+  async #isOrderedByValue(shouldStop: () => boolean): Promise<boolean> {
+    for (const run of this.#runsWithLists) {
       if (shouldStop()) break;
       const count = run.history.filter(({ op }) => op === 'write').length;
       const reverse = (value: number): number => count + 1 - value;
-      const lists = listsOf(await replaySchedule({ ...this.setup, renameValue: reverse }, run));
+      const lists = listsOf(await replaySchedule({ ...this.#setup, renameValue: reverse }, run));
       const ascending = (list: readonly number[]): number[] => list.toSorted((a, b) => a - b);
       const isReordered = (list: readonly number[], index: number): boolean => {
         const other = lists[index]?.map(reverse) ?? [];

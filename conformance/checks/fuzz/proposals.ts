@@ -20,57 +20,61 @@ const pairsMax = 8;
 const anyNodeOdds = 8;
 
 export class Proposals implements Interjection {
-  private readonly eagerChance: number;
-  private leaders: readonly string[];
-  private due: { readonly node: string; readonly step: number } | undefined;
+  readonly #eagerChance: number;
+  #leaders: readonly string[];
+  #due: { readonly node: string; readonly step: number } | undefined;
+  readonly #random: Random;
+  readonly #run: ClusterRun;
 
-  constructor(
-    private readonly random: Random,
-    private readonly run: ClusterRun,
-  ) {
-    this.eagerChance = random.pick(eagerChances);
-    this.leaders = this.currentLeaders();
+  constructor(random: Random, run: ClusterRun) {
+    this.#random = random;
+    this.#run = run;
+    this.#eagerChance = random.pick(eagerChances);
+    this.#leaders = this.#currentLeaders();
   }
 
   async after({ event }: EventChoice): Promise<void> {
-    const { run, leaders } = this;
-    this.leaders = this.currentLeaders();
-    const elected = this.leaders.find((node) => !leaders.includes(node));
-    if (elected !== undefined) this.planAt(elected);
-    if (event.type === 'proposal') await this.propose(this.proposer(), event.name);
-    while (this.due !== undefined && this.due.step <= run.decisions.length) {
-      const { node } = this.due;
-      this.due = undefined;
+    const run = this.#run;
+    const leaders = this.#leaders;
+    this.#leaders = this.#currentLeaders();
+    const elected = this.#leaders.find((node) => !leaders.includes(node));
+    if (elected !== undefined) this.#planAt(elected);
+    if (event.type === 'proposal') await this.#propose(this.#proposer(), event.name);
+    while (this.#due !== undefined && this.#due.step <= run.decisions.length) {
+      const { node } = this.#due;
+      this.#due = undefined;
       await this.proposeAt(node);
     }
   }
 
   async proposeAt(node: string): Promise<void> {
-    await this.propose(node, this.random.pick(this.run.setup.nodes.description.changes));
+    await this.#propose(node, this.#random.pick(this.#run.setup.nodes.description.changes));
   }
 
-  private currentLeaders(): string[] {
-    return [...this.run.views].filter((each) => claimsToLead(...each)).map(([node]) => node);
+  #currentLeaders(): string[] {
+    return [...this.#run.views].filter((each) => claimsToLead(...each)).map(([node]) => node);
   }
 
-  private proposer(): string {
-    const { random, run, leaders } = this;
+  #proposer(): string {
+    const random = this.#random;
+    const run = this.#run;
+    const leaders = this.#leaders;
     const anyNode = random.pick(run.setup.nodes.description.nodes);
     if (random.below(anyNodeOdds) === 0) return anyNode;
     return leaders.length > 0 ? random.pick(leaders) : (run.lastServer ?? anyNode);
   }
 
-  private planAt(node: string): void {
-    const { random, run } = this;
-    if (random.fraction() < this.eagerChance)
-      this.due = { node, step: run.decisions.length + random.pick(eagerDelays) };
+  #planAt(node: string): void {
+    const random = this.#random;
+    if (random.fraction() < this.#eagerChance)
+      this.#due = { node, step: this.#run.decisions.length + random.pick(eagerDelays) };
   }
 
-  private async propose(node: string, name: string): Promise<void> {
-    const untried = [...this.run.setup.network.changes(node, name)];
+  async #propose(node: string, name: string): Promise<void> {
+    const untried = [...this.#run.setup.network.changes(node, name)];
     for (let tries = Math.min(pairsMax, untried.length); tries > 0; tries -= 1) {
-      const [choice] = untried.splice(this.random.below(untried.length), 1);
-      if (await this.run.takeIfPossible(choice!)) return this.planAt(node);
+      const [choice] = untried.splice(this.#random.below(untried.length), 1);
+      if (await this.#run.takeIfPossible(choice!)) return this.#planAt(node);
     }
   }
 }

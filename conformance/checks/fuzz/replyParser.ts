@@ -17,26 +17,26 @@ const placeholder = 'bisim:view';
 const [quote, backslash, openBrace, closeBrace] = [0x22, 0x5c, 0x7b, 0x7d];
 
 export class ReplyParser {
-  private readonly viewByNode = new Map<string, ParsedView>();
+  readonly #viewByNode = new Map<string, ParsedView>();
 
   parse(node: string, line: string): unknown {
     try {
-      return this.parseInParts(node, line) ?? JSON.parse(line);
+      return this.#parseInParts(node, line) ?? JSON.parse(line);
     } catch {
       // The key that was found may belong to a nested object.
       return JSON.parse(line);
     }
   }
 
-  private parseInParts(node: string, line: string): object | undefined {
+  #parseInParts(node: string, line: string): object | undefined {
     const keyIndex = line.indexOf(viewKey);
     if (keyIndex < 0) return undefined;
     const start = keyIndex + viewKey.length;
-    let parsed = this.viewByNode.get(node);
+    let parsed = this.#viewByNode.get(node);
     if (parsed === undefined || !line.startsWith(parsed.text, start)) {
       const text = line.slice(start, endOfObject(line, start));
       parsed = { text, view: JSON.parse(text) };
-      this.viewByNode.set(node, parsed);
+      this.#viewByNode.set(node, parsed);
     }
     const tail = line.slice(start + parsed.text.length);
     const reply: unknown = JSON.parse(`${line.slice(0, start)}"${placeholder}"${tail}`);

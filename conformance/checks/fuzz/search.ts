@@ -112,36 +112,37 @@ export class FuzzSearch {
   nondeterminism: string | undefined;
   /** The events of saved schedules that were left out. */
   inapplicableEvents = 0;
-  private spentEvents = 0;
-  private readonly probes: Probes;
-  private readonly random: Random;
+  #spentEvents = 0;
+  readonly #probes: Probes;
+  readonly #random: Random;
   /** Runs with long delays use neither `random` nor the guidance, so tuning them changes no other run. */
-  private readonly delayedRandom: Random;
-  private delayedEvents = 0;
+  readonly #delayedRandom: Random;
+  #delayedEvents = 0;
   /** The same holds for the runs with crashes, and for the choice of outages. */
-  private readonly crashRandom: Random;
-  private crashEvents = 0;
-  private readonly outageRandom: Random;
-  private outageEvents = 0;
-  private readonly aimedRandom: Random;
-  private aimedEvents = 0;
-  private readonly occasionalTimers = new Set<string>();
-  private readonly compactions = new Set<string>();
-  private hasShownLeader = false;
+  readonly #crashRandom: Random;
+  #crashEvents = 0;
+  readonly #outageRandom: Random;
+  #outageEvents = 0;
+  readonly #aimedRandom: Random;
+  #aimedEvents = 0;
+  readonly #occasionalTimers = new Set<string>();
+  readonly #compactions = new Set<string>();
+  #hasShownLeader = false;
+  #setup: RunSetup;
+  readonly #options: SearchOptions;
 
-  constructor(
-    private setup: RunSetup,
-    private readonly options: SearchOptions,
-  ) {
-    this.random = new Random(options.seed ?? 1, options.shard?.index ?? 0);
-    this.delayedRandom = new Random(options.seed ?? 1, -1 - (options.shard?.index ?? 0));
-    this.crashRandom = new Random(~(options.seed ?? 1), options.shard?.index ?? 0);
-    this.outageRandom = new Random(~(options.seed ?? 1), -1 - (options.shard?.index ?? 0));
-    this.aimedRandom = new Random((options.seed ?? 1) ^ (2 ** 30), options.shard?.index ?? 0);
+  constructor(setup: RunSetup, options: SearchOptions) {
+    this.#setup = setup;
+    this.#options = options;
+    this.#random = new Random(options.seed ?? 1, options.shard?.index ?? 0);
+    this.#delayedRandom = new Random(options.seed ?? 1, -1 - (options.shard?.index ?? 0));
+    this.#crashRandom = new Random(~(options.seed ?? 1), options.shard?.index ?? 0);
+    this.#outageRandom = new Random(~(options.seed ?? 1), -1 - (options.shard?.index ?? 0));
+    this.#aimedRandom = new Random((options.seed ?? 1) ^ (2 ** 30), options.shard?.index ?? 0);
     if (!setup.nodes.description.repeatable)
-      this.noteNondeterminism('the cluster declares that its runs do not repeat');
-    this.guidance = new Guidance(this.random);
-    this.probes = new Probes(setup);
+      this.#noteNondeterminism('the cluster declares that its runs do not repeat');
+    this.guidance = new Guidance(this.#random);
+    this.#probes = new Probes(setup);
     this.totals = {
       runs: 0,
       events: 0,
@@ -170,18 +171,18 @@ export class FuzzSearch {
    */
   async explore(onSuspect?: (run: ClusterRun) => Promise<void>): Promise<ClusterRun | undefined> {
     const { totals, guidance } = this;
-    const { budgetMs = Infinity, shard, signal, onProgress } = this.options;
-    const { steps = budgetMs === Infinity ? stepsDefault : Infinity } = this.options;
+    const { budgetMs = Infinity, shard, signal, onProgress } = this.#options;
+    const { steps = budgetMs === Infinity ? stepsDefault : Infinity } = this.#options;
     const deadline = performance.now() + budgetMs;
     const eventsMax = steps / (shard?.count ?? 1);
     let suspect: ClusterRun | undefined;
-    while (this.spentEvents < eventsMax && performance.now() < deadline && !signal.aborted) {
-      let run = await this.nextRun();
+    while (this.#spentEvents < eventsMax && performance.now() < deadline && !signal.aborted) {
+      let run = await this.#nextRun();
       if (run.unkeptPromises.size > 0)
-        this.setup = { ...this.setup, unkeptPromises: new Set(totals.unkeptPromises.keys()) };
+        this.#setup = { ...this.#setup, unkeptPromises: new Set(totals.unkeptPromises.keys()) };
       // Repeating the 1st, 4th, 16th… run costs little, and finds state that leaks between runs.
       if (Math.log2(totals.runs) % 2 === 0 && run.finding === undefined)
-        run = (await this.repeat(run)) ?? run;
+        run = (await this.#repeat(run)) ?? run;
       if (run.finding !== undefined && run.waived.size === 0) return run;
       if (run.finding !== undefined && suspect === undefined) {
         suspect = run;
@@ -191,12 +192,13 @@ export class FuzzSearch {
     }
     // A probe compares two runs, which says nothing if they differ anyway.
     if (suspect !== undefined || this.nondeterminism !== undefined) return suspect;
-    return this.probe(performance.now() + probeTimeShare * budgetMs);
+    return this.#probe(performance.now() + probeTimeShare * budgetMs);
   }
 
   /** Returns a run of the probes that failed. Its failure stands even if it does not recur. */
-  private async probe(deadline: number): Promise<ClusterRun | undefined> {
-    const { probes, options } = this;
+  async #probe(deadline: number): Promise<ClusterRun | undefined> {
+    const probes = this.#probes;
+    const options = this.#options;
     const gaps = await probes.gaps(() => options.signal.aborted || performance.now() > deadline);
     const failed =
       probes.failedRun && ((await this.replayAll([probes.failedRun])) ?? probes.failedRun);
@@ -208,7 +210,7 @@ export class FuzzSearch {
   async replayAll(
     schedules: readonly Pick<SavedSchedule, 'seed' | 'decisions'>[],
   ): Promise<ClusterRun | undefined> {
-    const { choiceById } = this.setup.network;
+    const { choiceById } = this.#setup.network;
     for (const schedule of schedules) {
       const unknown = schedule.decisions.find(({ take }) => !choiceById.has(take));
       if (unknown !== undefined)
@@ -217,54 +219,56 @@ export class FuzzSearch {
           `this cluster has no event "${unknown.take}"`,
           'Use the cluster with which the schedule was saved.',
         );
-      const run = await replaySchedule(this.setup, schedule);
+      const run = await replaySchedule(this.#setup, schedule);
       if (!run.isOver) this.inapplicableEvents += schedule.decisions.length - run.decisions.length;
       await finishRun(run);
-      this.count(run);
-      const failed = run.finding === undefined ? await this.repeat(run) : run;
+      this.#count(run);
+      const failed = run.finding === undefined ? await this.#repeat(run) : run;
       if (failed !== undefined) return failed;
     }
     return undefined;
   }
 
   /** Returns the repeat if it failed, because it is as valid a run as any other. */
-  private async repeat(run: ClusterRun): Promise<ClusterRun | undefined> {
+  async #repeat(run: ClusterRun): Promise<ClusterRun | undefined> {
     if (this.nondeterminism !== undefined) return undefined;
     const repeated = await replaySchedule(run.setup, run);
     const difference = differenceBetween(run, repeated);
-    if (difference !== undefined) this.noteNondeterminism(difference);
+    if (difference !== undefined) this.#noteNondeterminism(difference);
     return repeated.finding && repeated;
   }
 
-  private noteNondeterminism(text: string): void {
+  #noteNondeterminism(text: string): void {
     this.nondeterminism = text;
-    this.setup = { ...this.setup, describesMessages: true };
+    this.#setup = { ...this.#setup, describesMessages: true };
   }
 
-  private nextRun(): Promise<ClusterRun> {
-    const { nodes, timeouts, restarts } = this.setup.nodes.description;
-    const canAim = nodes.length > 3 && timeouts.length > 0 && this.hasShownLeader;
-    if (canAim && this.aimedEvents < aimedShare * this.spentEvents) return this.aimedRun();
-    const events = this.spentEvents - this.aimedEvents;
-    if (this.delayedEvents < delayedShare * events) return this.delayedRun();
-    return restarts && this.crashEvents < crashShare * events ? this.crashRun() : this.randomRun();
+  #nextRun(): Promise<ClusterRun> {
+    const { nodes, timeouts, restarts } = this.#setup.nodes.description;
+    const canAim = nodes.length > 3 && timeouts.length > 0 && this.#hasShownLeader;
+    if (canAim && this.#aimedEvents < aimedShare * this.#spentEvents) return this.#aimedRun();
+    const events = this.#spentEvents - this.#aimedEvents;
+    if (this.#delayedEvents < delayedShare * events) return this.#delayedRun();
+    return restarts && this.#crashEvents < crashShare * events
+      ? this.#crashRun()
+      : this.#randomRun();
   }
 
   /** An outage is the last event of the schedule, so it is saved and shrunk like any other. */
-  private async finish(run: ClusterRun): Promise<void> {
+  async #finish(run: ClusterRun): Promise<void> {
     const { length } = run.decisions;
     const isDue =
-      this.allowsOutage(run) &&
-      this.outageEvents <= outageShare * (this.spentEvents - this.aimedEvents);
-    const outage = isDue ? chooseOutage(run, this.outageRandom) : undefined;
+      this.#allowsOutage(run) &&
+      this.#outageEvents <= outageShare * (this.#spentEvents - this.#aimedEvents);
+    const outage = isDue ? chooseOutage(run, this.#outageRandom) : undefined;
     if (outage !== undefined) await run.takeIfPossible(outage);
     await finishRun(run);
-    if (outage !== undefined) this.outageEvents += costOf(run) - length;
-    this.count(run);
+    if (outage !== undefined) this.#outageEvents += costOf(run) - length;
+    this.#count(run);
   }
 
-  private allowsOutage(run: ClusterRun): boolean {
-    const { nodes, waivers } = this.setup;
+  #allowsOutage(run: ClusterRun): boolean {
+    const { nodes, waivers } = this.#setup;
     return (
       !run.isOver &&
       !waivers.has('progress') &&
@@ -273,47 +277,48 @@ export class FuzzSearch {
     );
   }
 
-  private async aimedRun(): Promise<ClusterRun> {
-    const { aimedRandom: random } = this;
-    const { depth = depthDefault } = this.options;
-    const { changes, restarts } = this.setup.nodes.description;
-    const run = new ClusterRun(this.setup, random.below(2 ** 31));
+  async #aimedRun(): Promise<ClusterRun> {
+    const random = this.#aimedRandom;
+    const { depth = depthDefault } = this.#options;
+    const { changes, restarts } = this.#setup.nodes.description;
+    const run = new ClusterRun(this.#setup, random.below(2 ** 31));
     await run.start();
     const proposals = changes.length > 0 ? new Proposals(random, run) : undefined;
     const crashes = restarts && random.below(aimedCrashOdds) === 0 && new Crashes(random, run);
     const interjections = [...(crashes ? [crashes] : []), ...(proposals ? [proposals] : [])];
     const eventsMax = aimedDepthFactor * depth;
-    const traffic = new Traffic(random, run, interjections, this.occasionalTimers, eventsMax);
+    const traffic = new Traffic(random, run, interjections, this.#occasionalTimers, eventsMax);
     const propose = async (node: string): Promise<void> => proposals?.proposeAt(node);
-    if (!run.isOver) await new Reigns(random, run, traffic, propose, this.compactions).play();
-    const outage = this.allowsOutage(run) ? chooseAwkwardOutage(run, random) : undefined;
+    if (!run.isOver) await new Reigns(random, run, traffic, propose, this.#compactions).play();
+    const outage = this.#allowsOutage(run) ? chooseAwkwardOutage(run, random) : undefined;
     if (outage !== undefined) await run.takeIfPossible(outage);
     await finishRun(run);
-    this.count(run);
-    this.aimedEvents += costOf(run);
+    this.#count(run);
+    this.#aimedEvents += costOf(run);
     return run;
   }
 
-  private async crashRun(): Promise<ClusterRun> {
-    const { crashRandom: random } = this;
-    const { depth = depthDefault } = this.options;
-    const run = new ClusterRun(this.setup, random.below(2 ** 31));
+  async #crashRun(): Promise<ClusterRun> {
+    const random = this.#crashRandom;
+    const { depth = depthDefault } = this.#options;
+    const run = new ClusterRun(this.#setup, random.below(2 ** 31));
     const steps = Math.ceil(depth * random.pick(depthFractions));
     const swarm = new SwarmScheduler(random, random.below(2 ** 31), steps, delayedSpeeds);
     await run.start();
     await run.follow(swarm, interjectionsOf(run, random, true));
-    await this.finish(run);
-    this.crashEvents += costOf(run);
+    await this.#finish(run);
+    this.#crashEvents += costOf(run);
     return run;
   }
 
-  private async randomRun(): Promise<ClusterRun> {
-    const { random, guidance } = this;
-    const { depth = depthDefault } = this.options;
+  async #randomRun(): Promise<ClusterRun> {
+    const { guidance } = this;
+    const random = this.#random;
+    const { depth = depthDefault } = this.#options;
     const prefix = random.fraction() < guidedShare ? guidance.pick() : undefined;
     const seed = prefix?.seed ?? random.below(2 ** 31);
     const mixSeed = prefix?.mixSeed ?? random.below(2 ** 31);
-    const run = new ClusterRun(this.setup, seed);
+    const run = new ClusterRun(this.#setup, seed);
     const lengths = new Map<number, number>();
     run.onChange = (node, before) => {
       const state = abstractState(node, before, run.views);
@@ -328,30 +333,30 @@ export class FuzzSearch {
     await run.follow(new SwarmScheduler(random, mixSeed, steps), interjectionsOf(run, random));
     run.onChange = undefined;
     guidance.record({ seed, mixSeed, decisions: run.decisions }, lengths);
-    await this.finish(run);
+    await this.#finish(run);
     return run;
   }
 
-  private async delayedRun(): Promise<ClusterRun> {
-    const { delayedRandom: random } = this;
-    const { depth = depthDefault } = this.options;
-    const run = new ClusterRun(this.setup, random.below(2 ** 31));
+  async #delayedRun(): Promise<ClusterRun> {
+    const random = this.#delayedRandom;
+    const { depth = depthDefault } = this.#options;
+    const run = new ClusterRun(this.#setup, random.below(2 ** 31));
     const swarm = new SwarmScheduler(random, random.below(2 ** 31), depth, delayedSpeeds);
     const delays = new (random.pick([Pauses, Stalls]))(random, run);
     await run.start();
     await run.follow(swarm, interjectionsOf(run, random), (choices) => delays.allowed(choices));
-    await this.finish(run);
-    this.delayedEvents += costOf(run);
+    await this.#finish(run);
+    this.#delayedEvents += costOf(run);
     return run;
   }
 
-  private count(run: ClusterRun): void {
+  #count(run: ClusterRun): void {
     const { decisions, isProgressJudged, historyCheck, waived } = run;
     const { totals } = this;
-    const { choiceById } = this.setup.network;
+    const { choiceById } = this.#setup.network;
     totals.runs += 1;
-    this.hasShownLeader ||= run.hasShownLeader;
-    this.spentEvents += costOf(run);
+    this.#hasShownLeader ||= run.hasShownLeader;
+    this.#spentEvents += costOf(run);
     totals.events += Math.max(1, decisions.length);
     if (isProgressJudged) totals.healedRuns += 1;
     if (run.isOutageJudged) totals.outages += 1;
@@ -371,7 +376,7 @@ export class FuzzSearch {
       if (status !== 'info') reads.answered += 1;
     }
     totals.unequalField ??= run.unequalField;
-    this.probes.observe(run);
+    this.#probes.observe(run);
     totals.observations += run.observations;
     totals.conflictingAnswers += run.conflictingAnswers;
     for (const { take } of decisions) {

@@ -17,27 +17,27 @@ function snapshot(message: unknown): unknown {
 }
 
 export class SharingAudit {
-  private messages = 0;
-  private eventsInRun = 0;
+  #messages = 0;
+  #eventsInRun = 0;
   /** The audited messages of this run as they were sent, by id. */
-  private readonly snapshots = new Map<number, unknown>();
-  private hasMessageChanged = false;
-  private hasViewChanged = false;
+  readonly #snapshots = new Map<number, unknown>();
+  #hasMessageChanged = false;
+  #hasViewChanged = false;
 
   startRun(): void {
-    this.snapshots.clear();
-    this.eventsInRun = 0;
+    this.#snapshots.clear();
+    this.#eventsInRun = 0;
   }
 
   noteSend(id: number, message: unknown): void {
-    this.messages += 1;
-    if (this.messages <= firstMessages || this.messages % messageInterval === 0)
-      this.snapshots.set(id, snapshot(message));
+    this.#messages += 1;
+    if (this.#messages <= firstMessages || this.#messages % messageInterval === 0)
+      this.#snapshots.set(id, snapshot(message));
   }
 
   noteDelivery(id: number, message: unknown): void {
-    const sent = this.snapshots.get(id);
-    if (sent !== undefined) this.hasMessageChanged ||= !isDeepStrictEqual(sent, snapshot(message));
+    const sent = this.#snapshots.get(id);
+    if (sent !== undefined) this.#hasMessageChanged ||= !isDeepStrictEqual(sent, snapshot(message));
   }
 
   /**
@@ -45,19 +45,19 @@ export class SharingAudit {
    * schedule, so that a run repeats exactly even if `view` has a side effect.
    */
   noteEvent(isStale: (turn: number) => boolean): void {
-    this.eventsInRun += 1;
-    if (this.eventsInRun % viewInterval === 0 && isStale(this.eventsInRun / viewInterval))
-      this.hasViewChanged = true;
+    this.#eventsInRun += 1;
+    if (this.#eventsInRun % viewInterval === 0 && isStale(this.#eventsInRun / viewInterval))
+      this.#hasViewChanged = true;
   }
 
   gaps(): Gap[] {
     return [
-      this.hasMessageChanged &&
+      this.#hasMessageChanged &&
         gap('shared-state', 'a message changed between its sending and its delivery', {
           name: 'message',
           next: 'Send a copy, for example with structuredClone, as a real transport does.',
         }),
-      this.hasViewChanged &&
+      this.#hasViewChanged &&
         gap('shared-state', "a node's view changed although the node had no event", {
           name: 'view',
         }),

@@ -12,21 +12,25 @@ import type { View } from './rules.ts';
 
 export class Suspicion {
   /** If no view has shown a leader, the node that served a write stands for it while its term lasts. */
-  private server: { readonly node: string; readonly view: View } | undefined;
-  private readonly heardAt = new Map<Link, number>();
+  #server: { readonly node: string; readonly view: View } | undefined;
+  readonly #heardAt = new Map<Link, number>();
+  readonly #run: ClusterRun;
 
-  constructor(private readonly run: ClusterRun) {}
+  constructor(run: ClusterRun) {
+    this.#run = run;
+  }
 
   /** The current configuration, according to the nodes that are up. */
   get configuration(): Configuration {
-    return currentConfiguration(this.run.views, this.run.setup.network.up);
+    return currentConfiguration(this.#run.views, this.#run.setup.network.up);
   }
 
   /** A leader that is up and a voter, and whose term a quorum has not left. */
   get leader(): string | undefined {
-    const { views, setup, hasShownLeader } = this.run;
+    const { views, setup, hasShownLeader } = this.#run;
     const { up } = setup.network;
-    const { configuration, server } = this;
+    const { configuration } = this;
+    const server = this.#server;
     const leader = hasShownLeader ? leaderAmong(up, views) : server?.node;
     if (leader === undefined || !up.includes(leader) || !isVoter(leader, configuration))
       return undefined;
@@ -37,12 +41,12 @@ export class Suspicion {
   }
 
   noteServer(node: string): void {
-    const view = this.run.views.get(node)!;
-    if (showsTerm(view)) this.server = { node, view };
+    const view = this.#run.views.get(node)!;
+    if (showsTerm(view)) this.#server = { node, view };
   }
 
   noteDelivery(link: Link, round: number): void {
-    this.heardAt.set(link, round);
+    this.#heardAt.set(link, round);
   }
 
   /**
@@ -50,10 +54,10 @@ export class Suspicion {
    * quorum. A node that is no member is left out: it would disrupt the others until it is shut down.
    */
   suspectsOf(leader: string, since: number): string[] {
-    const { views, setup } = this.run;
+    const { views, setup } = this.#run;
     const { configuration } = this;
     const hears = (to: string, from: string): boolean =>
-      to === from || (this.heardAt.get(setup.network.link(from, to)) ?? 0) >= since;
+      to === from || (this.#heardAt.get(setup.network.link(from, to)) ?? 0) >= since;
     const isContent = (node: string): boolean =>
       node === leader
         ? hasQuorum(configuration, (peer) => hears(leader, peer))
@@ -64,8 +68,8 @@ export class Suspicion {
   }
 
   /** The nodes that are up and show a configuration, each with its `own`. */
-  private get holders(): { node: string; own: Configuration; view: View }[] {
-    const { views, setup } = this.run;
+  get #holders(): { node: string; own: Configuration; view: View }[] {
+    const { views, setup } = this.#run;
     return setup.network.up.flatMap((node) => {
       const own = configurationOf(views.get(node)!, [...views.keys()]);
       return own === undefined ? [] : [{ node, own, view: views.get(node)! }];
@@ -76,8 +80,8 @@ export class Suspicion {
   get stranded(): string[] {
     const { leader, configuration } = this;
     if (leader === undefined) return [];
-    return this.holders
-      .filter(({ view }) => compareTerms(view, this.run.views.get(leader)!) > 0)
+    return this.#holders
+      .filter(({ view }) => compareTerms(view, this.#run.views.get(leader)!) > 0)
       .filter(({ node, own }) => !isDeepStrictEqual(own, configuration) || !isVoter(node, own))
       .flatMap(({ node }) => (configuration.members.includes(node) ? [node] : []));
   }
@@ -87,7 +91,8 @@ export class Suspicion {
    * has reached only some nodes. Undefined if the cluster is in none.
    */
   get excuse(): string | undefined {
-    const { leader, configuration, holders } = this;
+    const { leader, configuration } = this;
+    const holders = this.#holders;
     if (this.stranded.length > 0)
       return "a member's term was above the leader's, and its configuration kept it from an election";
     if (leader !== undefined) return undefined;
@@ -102,7 +107,7 @@ export class Suspicion {
     if (isVoteWithheld && !hasQuorum(configuration, isInStep))
       return 'candidates needed the vote of a node that had a later log, and no longer campaigned';
     const isSplit = holders.some(({ node }) => isVoter(node, configuration) && !isInStep(node));
-    return this.run.setup.network.down.length > 0 && isSplit
+    return this.#run.setup.network.down.length > 0 && isSplit
       ? 'voters with different configurations elected no leader while a node was down'
       : undefined;
   }

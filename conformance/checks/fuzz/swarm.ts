@@ -26,44 +26,55 @@ const kindClasses = [
 ];
 
 export class SwarmScheduler implements Scheduler {
-  private readonly weights = new Map<string, number>();
-  private readonly speeds = new Map<string, number>();
-  private readonly period: number;
-  private steps = 0;
+  readonly #weights = new Map<string, number>();
+  readonly #speeds = new Map<string, number>();
+  readonly #period: number;
+  #steps = 0;
+  readonly #random: Random;
+  readonly #mixSeed: number;
+  readonly #stepsMax: number;
+  readonly #actorSpeeds: readonly number[];
 
   /** `mixSeed` determines the weights of the kinds, so that a fruitful mix can be used again. */
   constructor(
-    private readonly random: Random,
-    private readonly mixSeed: number,
-    private readonly stepsMax: number,
-    private readonly actorSpeeds: readonly number[] = unevenSpeeds,
+    random: Random,
+    mixSeed: number,
+    stepsMax: number,
+    actorSpeeds: readonly number[] = unevenSpeeds,
   ) {
-    this.period = new Random(mixSeed).pick(stepsPerSpeed);
+    this.#random = random;
+    this.#mixSeed = mixSeed;
+    this.#stepsMax = stepsMax;
+    this.#actorSpeeds = actorSpeeds;
+    this.#period = new Random(mixSeed).pick(stepsPerSpeed);
   }
 
   pick<C extends Choice>(point: Point<C>): C | undefined {
-    if (this.steps % this.period === 0) this.speeds.clear();
-    this.steps += 1;
+    if (this.#steps % this.#period === 0) this.#speeds.clear();
+    this.#steps += 1;
     const choices = choicesOf(point);
-    if (this.steps > this.stepsMax || choices.length === 0) return undefined;
-    return this.random.weighted(choices, (choice) => this.weightOf(choice) * this.speedOf(choice));
+    if (this.#steps > this.#stepsMax || choices.length === 0) return undefined;
+    return this.#random.weighted(
+      choices,
+      (choice) => this.#weightOf(choice) * this.#speedOf(choice),
+    );
   }
 
-  private weightOf({ kind, rank }: Choice): number {
-    return this.weights.getOrInsertComputed(kind, () => {
+  #weightOf({ kind, rank }: Choice): number {
+    return this.#weights.getOrInsertComputed(kind, () => {
       const stream = kind
         .split('')
         .reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) | 0, 0);
       const { factors } = kindClasses.find(({ rankMin }) => rank >= rankMin)!;
-      const factor = new Random(this.mixSeed, stream).pick(factors);
+      const factor = new Random(this.#mixSeed, stream).pick(factors);
       return factor / 2 ** rank;
     });
   }
 
   /** A choice without an actor has no speed of its own. */
-  private speedOf({ actor }: Choice): number {
+  #speedOf({ actor }: Choice): number {
     if (actor === '') return 1;
-    if (!this.speeds.has(actor)) this.speeds.set(actor, this.random.pick(this.actorSpeeds));
-    return this.speeds.get(actor)!;
+    if (!this.#speeds.has(actor)) this.#speeds.set(actor, this.#random.pick(this.#actorSpeeds));
+    return this.#speeds.get(actor)!;
   }
 }

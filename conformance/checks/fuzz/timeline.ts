@@ -47,8 +47,11 @@ const isNotification = ({ op }: NodeRequest): boolean => op === 'time' || op ===
 
 export class Timeline {
   readonly events: ScheduleReport['events'] = [];
+  readonly #run: RunState;
 
-  constructor(private readonly run: RunState) {}
+  constructor(run: RunState) {
+    this.#run = run;
+  }
 
   get lastIndex(): number {
     return this.events.length - 1;
@@ -56,7 +59,7 @@ export class Timeline {
 
   /** The messages in transit, oldest first. The next run reuses the network, so call it before that. */
   inFlight(): NonNullable<FuzzFailure['inFlight']> {
-    return this.run.setup.network.links
+    return this.#run.setup.network.links
       .flatMap(({ from, to, queue }) =>
         queue.map(({ text = '', sentBy }) => {
           const { step } = this.events[sentBy!]!;
@@ -68,66 +71,66 @@ export class Timeline {
 
   /** Describes an event of the network or the clock. Other events appear as their requests. */
   noteNetwork(event: ClusterEvent): void {
-    const { nodes } = this.run.setup;
+    const { nodes } = this.#run.setup;
     if (event.type === 'drop' || event.type === 'duplicate') {
       const { from, to, queue } = event.link;
       const verb = event.type === 'drop' ? 'is lost' : 'is duplicated';
-      this.add(to, 'fault', `a message from ${from} ${verb}: ${queue[0]!.text ?? ''}`);
+      this.#add(to, 'fault', `a message from ${from} ${verb}: ${queue[0]!.text ?? ''}`);
     } else if (event.type === 'reconnect') {
-      this.add(event.link.from, 'fault', `the connection to ${event.link.to} breaks and reopens`);
+      this.#add(event.link.from, 'fault', `the connection to ${event.link.to} breaks and reopens`);
     } else if (event.type === 'partition') {
       const { side } = event;
-      if (side.length === 0) this.addShared('fault', 'the network heals');
-      else this.addShared('fault', `${side.join(', ')} and the other nodes are partitioned`);
+      if (side.length === 0) this.#addShared('fault', 'the network heals');
+      else this.#addShared('fault', `${side.join(', ')} and the other nodes are partitioned`);
     } else if (event.type === 'outage') {
-      this.addShared('fault', `down until further notice: ${event.nodes.join(', ')}`);
+      this.#addShared('fault', `down until further notice: ${event.nodes.join(', ')}`);
     } else if (event.type === 'recovery') {
       const loss = event.losesMessages ? ', and their messages in transit are lost' : '';
-      this.addShared('fault', `the nodes that were down come back${loss}`);
+      this.#addShared('fault', `the nodes that were down come back${loss}`);
     } else if (event.type === 'crash') {
-      this.add(event.node, 'fault', 'has not yet sent the remaining messages of its last event');
+      this.#add(event.node, 'fault', 'has not yet sent the remaining messages of its last event');
     } else if (event.type === 'time') {
-      const nowMs = this.run.nowMs + nodes.description.tickMs!;
-      this.addShared('time', `the clock of all nodes reaches ${nowMs} ms`);
+      const nowMs = this.#run.nowMs + nodes.description.tickMs!;
+      this.#addShared('time', `the clock of all nodes reaches ${nowMs} ms`);
     }
   }
 
   /** A request is noted before it is made, because the node may crash instead of replying. */
   noteRequest(request: NodeRequest, message: Envelope | undefined): void {
     if (isNotification(request)) return;
-    const [kind, text] = describeRequest(request, this.run.isStarted, message);
-    this.add(request.node, kind, text, message?.sentBy);
+    const [kind, text] = describeRequest(request, this.#run.isStarted, message);
+    this.#add(request.node, kind, text, message?.sentBy);
   }
 
   noteReply(request: NodeRequest, { skipped, view, answers, sent }: Reply): void {
     if (skipped === true && !isNotification(request)) this.events.pop();
     if (skipped === true) return;
-    if (!this.run.isStarted) return void (this.events.at(-1)!.view = view);
-    const before = this.run.views.get(request.node) ?? {};
+    if (!this.#run.isStarted) return void (this.events.at(-1)!.view = view);
+    const before = this.#run.views.get(request.node) ?? {};
     const changes = Object.entries(view!)
       .filter(([field, value]) => JSON.stringify(value) !== JSON.stringify(before[field]))
       .map(([field, value]) => `${field} = ${changeText(value, before[field])}`);
     const answered = (answers ?? []).map(({ id, ok, result }) => {
-      const { op, value } = this.run.history[id]!;
+      const { op, value } = this.#run.history[id]!;
       if (op === 'write') return `write ${String(value)} ${ok ? 'is acknowledged' : 'fails'}`;
       return ok ? `a read returns ${JSON.stringify(result ?? null)}` : 'a read fails';
     });
     const hasResult = changes.length + answered.length > 0;
     // A message needs an event in its sender's lane.
     if (isNotification(request) && (hasResult || (sent ?? []).length > 0))
-      this.add(request.node, 'effect', 'reacts');
+      this.#add(request.node, 'effect', 'reacts');
     if (!hasResult) return;
     const event = this.events.at(-1)!;
     event.result = [...answered, ...changes].join(', ');
     if (changes.length > 0) event.view = view;
   }
 
-  private addShared(kind: string, text: string): void {
-    this.events.push({ step: this.run.decisions.length, lane: 0, shared: true, kind, text });
+  #addShared(kind: string, text: string): void {
+    this.events.push({ step: this.#run.decisions.length, lane: 0, shared: true, kind, text });
   }
 
-  private add(node: string, kind: string, text: string, from?: number): void {
-    const { setup, decisions } = this.run;
+  #add(node: string, kind: string, text: string, from?: number): void {
+    const { setup, decisions } = this.#run;
     const lane = setup.nodes.description.nodes.indexOf(node);
     this.events.push({
       step: decisions.length,

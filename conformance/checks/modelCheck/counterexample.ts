@@ -406,16 +406,19 @@ class WalkGraph {
   readonly initial = new Set<number>();
   /** The model values that occur in the states, which the query must declare. */
   readonly modelValues = new Set<string>();
-  private readonly numberByTuple = new Map<string, number>();
+  readonly #numberByTuple = new Map<string, number>();
+  readonly #variables: readonly string[];
 
-  constructor(private readonly variables: readonly string[]) {}
+  constructor(variables: readonly string[]) {
+    this.#variables = variables;
+  }
 
   /** Adds a walk. Returns false if one of its states cannot be parsed. */
   add({ trace = [], lasso }: Walk): boolean {
-    const parsed = formatTraceStates(trace, this.variables);
+    const parsed = formatTraceStates(trace, this.#variables);
     if (parsed === undefined) return false;
     for (const name of parsed.modelValues) this.modelValues.add(name);
-    const stateNumbers = parsed.states.map((values) => this.intern(`<<${values.join(', ')}>>`));
+    const stateNumbers = parsed.states.map((values) => this.#intern(`<<${values.join(', ')}>>`));
     if (stateNumbers[0] !== undefined) this.initial.add(stateNumbers[0]);
     if (typeof lasso === 'number') stateNumbers.push(stateNumbers[lasso - 1]!);
     for (const [index, to] of stateNumbers.slice(1).entries())
@@ -423,12 +426,12 @@ class WalkGraph {
     return true;
   }
 
-  private intern(stateTuple: string): number {
-    const existingNumber = this.numberByTuple.get(stateTuple);
+  #intern(stateTuple: string): number {
+    const existingNumber = this.#numberByTuple.get(stateTuple);
     if (existingNumber !== undefined) return existingNumber;
     const number = this.stateTuples.push(stateTuple);
     this.successors.push(new Set());
-    this.numberByTuple.set(stateTuple, number);
+    this.#numberByTuple.set(stateTuple, number);
     return number;
   }
 }

@@ -78,12 +78,15 @@ export class VacuityCheck {
   readonly problems: ProofProblem[] = [];
   /** Whether the constants of the cfg were found to violate an assumption. */
   excludesCfg = false;
+  readonly #run: ProofRun;
+  readonly #scope: ProofScope;
+  readonly #onActivity: (activity: string) => void;
 
-  constructor(
-    private readonly run: ProofRun,
-    private readonly scope: ProofScope,
-    private readonly onActivity: (activity: string) => void,
-  ) {}
+  constructor(run: ProofRun, scope: ProofScope, onActivity: (activity: string) => void) {
+    this.#run = run;
+    this.#scope = scope;
+    this.#onActivity = onActivity;
+  }
 
   /** May be true while the other actions are still being checked. */
   get isNonVacuous(): boolean {
@@ -97,15 +100,15 @@ export class VacuityCheck {
    * the assumptions, the invariant must have been proved, so that reachable states satisfy it.
    */
   async hasModel(kind: Satisfiability['kind']): Promise<boolean> {
-    const reports = this.scope.translation.satisfiability
+    const reports = this.#scope.translation.satisfiability
       .filter((check) => check.kind === kind)
       .map(({ name, span }): SatisfiabilityReport => {
-        return { kind, name, location: locate(this.run.request, span), answer: 'unknown' };
+        return { kind, name, location: locate(this.#run.request, span), answer: 'unknown' };
       });
     this.reports.push(...reports);
-    for (const rlimit of this.run.limits)
+    for (const rlimit of this.#run.limits)
       for (const report of reports.filter(({ answer }) => answer === 'unknown')) {
-        this.onActivity(`looking for values that satisfy ${report.name}`);
+        this.#onActivity(`looking for values that satisfy ${report.name}`);
         Object.assign(report, await this.#findModel(report, rlimit));
       }
     const problem = vacuityProblem(kind, reports);
@@ -121,7 +124,8 @@ export class VacuityCheck {
     { kind, name }: SatisfiabilityReport,
     rlimit: number,
   ): Promise<Pick<SatisfiabilityReport, 'answer' | 'isFromModelCheck'>> {
-    const { run, scope } = this;
+    const run = this.#run;
+    const scope = this.#scope;
     for await (const specialCase of run.scopes.specialCases(scope)) {
       const { open, maxSize, translation } = specialCase;
       const check = translation.satisfiability.find(

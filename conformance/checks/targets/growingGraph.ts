@@ -51,12 +51,14 @@ export class GrowingGraph implements StateGraph {
   readonly #callableLabelsByNode = new Map<number, Int32Array>();
   /** For each variable, the IDs of the values that the listener has received. */
   readonly #reportedIds: readonly Set<number>[];
+  readonly #onValue: ValueListener | undefined;
 
   constructor(
     { variables, labels }: SteppedModel,
     starts: readonly Visit[],
-    private readonly onValue?: ValueListener,
+    onValue?: ValueListener,
   ) {
+    this.#onValue = onValue;
     this.#callByLabel = labels.map((_, label) => ({ label }));
     this.#reportedIds = variables.map(() => new Set());
     const values = new ValueTable();
@@ -169,9 +171,9 @@ export class GrowingGraph implements StateGraph {
     this.states = withCapacity(this.states, this.nodeCount * width);
     for (let i = 0; i < width; i++) {
       const id = (this.states[node * width + i] = this.#ids.idOf(visit.state[i]!));
-      if (this.onValue === undefined || this.#reportedIds[i]!.has(id)) continue;
+      if (this.#onValue === undefined || this.#reportedIds[i]!.has(id)) continue;
       this.#reportedIds[i]!.add(id);
-      this.onValue(this.variables[i]!, this.values.value(id));
+      this.#onValue(this.variables[i]!, this.values.value(id));
     }
     this.edgeOffset = withCapacity(this.edgeOffset, this.nodeCount + 1);
     this.edgeOffset[node + 1] = this.edgeCount;

@@ -191,12 +191,15 @@ class GuardTrail {
   readonly #positions: number[] = [];
   /** The position of the false guard that was waived, or -1. */
   #waivedPosition = -1;
+  readonly #waivesOneGuard: boolean;
 
   /**
    * If the flag is set, one false guard per step is waived, that is, treated as true. The steps
    * then include those that are nearly enabled.
    */
-  constructor(private readonly waivesOneGuard: boolean) {}
+  constructor(waivesOneGuard: boolean) {
+    this.#waivesOneGuard = waivesOneGuard;
+  }
 
   /** A hash of the branch of the action that led to the step just found. */
   get branch(): number {
@@ -228,7 +231,7 @@ class GuardTrail {
     this.#positions[guard] = trail.push(outcome) - 1;
     if (this.#waivedPosition >= 0) return holds;
     this.outcomes.add(outcome);
-    if (holds || isBranch || !this.waivesOneGuard) return holds;
+    if (holds || isBranch || !this.#waivesOneGuard) return holds;
     this.#waivedPosition = trail.length - 1;
     return true;
   }
@@ -250,13 +253,15 @@ export class SteppedModel {
   readonly #checksDeadlock: boolean;
   readonly #limits: Allowance;
   #trail: Pick<GuardTrail, 'branch' | 'recordOutcome'> = new GuardTrail(false);
+  readonly #picks: Picks | undefined;
 
   constructor(
     system: EngineSystem,
     disjuncts: readonly Action[],
     { prepared, allowance }: GuidedModel,
-    private readonly picks?: Picks,
+    picks?: Picks,
   ) {
+    this.#picks = picks;
     const { program } = system;
     const { spec, cfg, arguments: runArguments } = prepared;
     const isImplemented = ({ action }: ActionInstance): boolean =>
@@ -316,7 +321,7 @@ export class SteppedModel {
   /** Returns all steps from a state or, if a label is given, just the steps with that label. */
   successors(from: Visit, onlyLabel?: number): Successors {
     const successors = this.#stepsOfLabels(from, onlyLabel);
-    const { picks } = this;
+    const picks = this.#picks;
     if (picks === undefined) return successors;
     const labels = onlyLabel === undefined ? [...this.labels.keys()] : [onlyLabel];
     const completed = withinLazyBudget(this.#limits, () =>

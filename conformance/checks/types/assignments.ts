@@ -76,44 +76,47 @@ class AssignmentSearch {
   hasChanged = false;
   /** An unknown type that says why the search is incomplete. */
   failure: TlaType | undefined;
+  readonly #types: ExpressionTypes;
+  readonly #names: ReadonlySet<string>;
+  readonly #givesUp: boolean;
 
-  constructor(
-    private readonly types: ExpressionTypes,
-    private readonly names: ReadonlySet<string>,
-    private readonly givesUp: boolean,
-  ) {}
+  constructor(types: ExpressionTypes, names: ReadonlySet<string>, givesUp: boolean) {
+    this.#types = types;
+    this.#names = names;
+    this.#givesUp = givesUp;
+  }
 
   visit(closure: Closure, isPrimed: boolean, depth: number): void {
-    const { types } = this;
+    const types = this.#types;
     if (++types.steps > stepsMax || depth > depthMax)
       this.failure ??= types.unknown(closure.term, 'the actions are too large');
     if (this.failure !== undefined) return;
     try {
-      this.visitFormula(closure, isPrimed, depth + 1);
+      this.#visitFormula(closure, isPrimed, depth + 1);
     } catch (error) {
       if (!(error instanceof UnsupportedError)) throw error;
       this.failure ??= types.unknown(closure.term, error.message);
     }
   }
 
-  private visitFormula(closure: Closure, isPrimed: boolean, depth: number): void {
-    const { types } = this;
+  #visitFormula(closure: Closure, isPrimed: boolean, depth: number): void {
+    const types = this.#types;
     const { term, scope } = closure;
     if (term.kind === 'builtin' && ['=', '\\in', '\\subseteq'].includes(term.name)) {
       const name = variableOf(types, { term: term.args[0]!, scope }, isPrimed);
-      if (name !== undefined && this.names.has(name)) this.widen(name, term, scope);
+      if (name !== undefined && this.#names.has(name)) this.#widen(name, term, scope);
     } else if (term.kind === 'builtin' || term.kind === 'binding') {
       if (!connectives.has(term.name)) return;
       const inner = term.kind === 'binding' ? types.bind(term.binders, scope) : scope;
       const formulas = term.name === '$IfThenElse' ? term.args.slice(1) : term.args;
       for (const each of formulas) this.visit({ term: each, scope: inner }, isPrimed, depth);
     } else {
-      this.visitDefinition(closure, isPrimed, depth);
+      this.#visitDefinition(closure, isPrimed, depth);
     }
   }
 
-  private visitDefinition(closure: Closure, isPrimed: boolean, depth: number): void {
-    const { types } = this;
+  #visitDefinition(closure: Closure, isPrimed: boolean, depth: number): void {
+    const types = this.#types;
     const { term, scope } = closure;
     const body = types.unfoldOnce(closure);
     if (body === undefined) return;
@@ -130,14 +133,14 @@ class AssignmentSearch {
     this.visit({ term: body.term, scope: inner }, isPrimed, depth);
   }
 
-  private widen(name: string, term: Extract<Term, { kind: 'builtin' }>, scope: TypeScope): void {
-    const { types } = this;
+  #widen(name: string, term: Extract<Term, { kind: 'builtin' }>, scope: TypeScope): void {
+    const types = this.#types;
     const old = types.variables.get(name)!;
     if (old.kind === 'unknown') return;
     const joined = types.limitSize(join(old, constrainedType(types, term, scope)), term);
     if (areEqual(joined, old)) return;
     this.hasChanged = true;
-    const type = this.givesUp ? types.unknown(term, 'values nest without bound') : joined;
+    const type = this.#givesUp ? types.unknown(term, 'values nest without bound') : joined;
     types.variables.set(name, type);
   }
 }

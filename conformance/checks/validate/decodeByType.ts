@@ -115,12 +115,14 @@ export class TypedDecoder {
   #structuredElementsLeft = 50_000;
   /** Counts the parts that do not fit their types, in order to choose among a union's members. */
   #misfits = 0;
+  readonly #modelValues: ReadonlySet<string>;
+  readonly #isSpecString: (text: string) => boolean;
 
   /** `isSpecString` tests whether the spec has a string literal or a record field of this name. */
-  constructor(
-    private readonly modelValues: ReadonlySet<string>,
-    private readonly isSpecString: (text: string) => boolean,
-  ) {}
+  constructor(modelValues: ReadonlySet<string>, isSpecString: (text: string) => boolean) {
+    this.#modelValues = modelValues;
+    this.#isSpecString = isSpecString;
+  }
 
   /** False if the value means the same under any type. */
   needsType(value: TlaValue): boolean {
@@ -263,8 +265,8 @@ export class TypedDecoder {
   /** The keys of a JSON object are strings, whatever they stand for. */
   #decodeKey(name: string, type: TlaType): TlaValue {
     const isUnknown = hasKind(type, 'unknown');
-    if (isUnknown ? this.isSpecString(name) : hasLiteral(type, name)) return name;
-    if (this.modelValues.has(name) && (isUnknown || hasKind(type, 'model')))
+    if (isUnknown ? this.#isSpecString(name) : hasLiteral(type, name)) return name;
+    if (this.#modelValues.has(name) && (isUnknown || hasKind(type, 'model')))
       return modelValue(name);
     if (hasKind(type, 'string')) return name;
     if (integerName.test(name) && Math.abs(Number(name)) <= integerMax) {

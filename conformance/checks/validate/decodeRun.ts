@@ -42,11 +42,10 @@ class ModelTypes {
   readonly #types: ExpressionTypes;
   readonly #variables: ReadonlyMap<string, TlaType>;
   readonly #arguments = new Map<string, TlaType>();
+  readonly #model: LoadedModel;
 
-  constructor(
-    private readonly model: LoadedModel,
-    cfg: Cfg,
-  ) {
+  constructor(model: LoadedModel, cfg: Cfg) {
+    this.#model = model;
     const { syntax, text, spec } = model;
     const { invariants } = cfg;
     const reader = (this.#reader = new TermReader(syntax, []));
@@ -73,7 +72,7 @@ class ModelTypes {
   }
 
   constant(name: string): TlaType {
-    const definition = this.model.syntax.named(name);
+    const definition = this.#model.syntax.named(name);
     return definition?.kind === 'constant' ? constantType(this.#types, definition) : noType;
   }
 
@@ -87,7 +86,7 @@ class ModelTypes {
 
   /** Returns one type for each place where Next calls the action. */
   #argumentTypes(name: string, param: string): TlaType[] {
-    const { actions } = this.model;
+    const { actions } = this.#model;
     const action = actions.named(name);
     if (action === undefined) return [];
     const { params, routes } = action.params.includes(param)
@@ -149,12 +148,16 @@ export class RunDecoder {
   readonly #untypedNames = new Set<string>();
   readonly #gapsByName = new Map<string, Gap>();
   #cachedTypes: ModelTypes | undefined;
+  readonly #model: LoadedModel;
+  readonly #composed: TraceRules['composed'];
 
   constructor(
-    private readonly model: LoadedModel,
-    private readonly composed: TraceRules['composed'],
+    model: LoadedModel,
+    composed: TraceRules['composed'],
     { name: file, constants }: Pick<MergedTrace, 'name' | 'constants'>,
   ) {
+    this.#model = model;
+    this.#composed = composed;
     let strings: ReadonlySet<string> | undefined;
     this.#decoder = new TypedDecoder(model.modelValues, (text) =>
       (strings ??= stringsOf(model)).has(text),
@@ -175,7 +178,7 @@ export class RunDecoder {
   }
 
   get #types(): ModelTypes {
-    return (this.#cachedTypes ??= typesFor(this.model, this.constants));
+    return (this.#cachedTypes ??= typesFor(this.#model, this.constants));
   }
 
   get notes(): string[] {
@@ -220,7 +223,7 @@ export class RunDecoder {
   /** The actions of the spec that receive the event's set of arguments with this index. */
   #actionsOf({ actions, args }: RecordedEvent, index: number): string[] {
     return (args.length > 1 ? [actions[index]!] : actions).flatMap((name) =>
-      Object.hasOwn(this.composed, name) ? [name, ...this.composed[name]!] : name,
+      Object.hasOwn(this.#composed, name) ? [name, ...this.#composed[name]!] : name,
     );
   }
 

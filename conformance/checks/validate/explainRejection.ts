@@ -147,16 +147,17 @@ export function explainEvent(
 
 class Diagnosis {
   readonly #observed: TraceEvent;
+  readonly #runModel: RunModel;
+  readonly #event: ResolvedEvent;
 
-  constructor(
-    private readonly runModel: RunModel,
-    private readonly event: ResolvedEvent,
-  ) {
+  constructor(runModel: RunModel, event: ResolvedEvent) {
+    this.#runModel = runModel;
+    this.#event = event;
     this.#observed = runModel.eventOf(event);
   }
 
   *findings(states: readonly State[], isDetailed: boolean): Findings {
-    const { runModel: run } = this;
+    const run = this.#runModel;
     const { system, rules } = run;
     const observed = this.#observed;
     const permissiveStepper = new Stepper(
@@ -208,8 +209,8 @@ class Diagnosis {
 
   /** Returns the recorded arguments of one of the event's steps, keyed by parameter name. */
   #patterns(stepIndex: number): ReadonlyMap<string, Pattern> {
-    const { action, args } = this.event.steps[stepIndex]!;
-    const params = this.runModel.plan.model.actions.at(action)?.params ?? [];
+    const { action, args } = this.#event.steps[stepIndex]!;
+    const params = this.#runModel.plan.model.actions.at(action)?.params ?? [];
     return new Map(args.flatMap((each, i) => (each ? [[params[i]!, each] as const] : [])));
   }
 
@@ -229,14 +230,14 @@ class Diagnosis {
     return this.#mismatchedColumns(position, next).map((column) => {
       const assignedBy = assignments[column];
       return {
-        ...this.#difference(this.runModel.system.variables[column]!, base[column]!, next[column]!),
+        ...this.#difference(this.#runModel.system.variables[column]!, base[column]!, next[column]!),
         ...(assignedBy && { assignedBy }),
       };
     });
   }
 
   #difference(variable: string, old: Value, next: Value): VariableDiff {
-    const change = this.event.event.changed?.get(variable);
+    const change = this.#event.event.changed?.get(variable);
     if (change?.kind === 'is') return differenceOf(variable, patternOf(change.value), next);
     const value = updaterOf(change?.parts ?? [])(old);
     if (value !== undefined)
@@ -264,7 +265,7 @@ class Diagnosis {
     let closestSteps: Transition[] = [];
     for (const [i, { state, base = state }] of positions.slice(0, positionsMax).entries()) {
       const unlisted: string[] = [];
-      const transitions = this.runModel.system.transitions(state, call, (name) =>
+      const transitions = this.#runModel.system.transitions(state, call, (name) =>
         unlisted.push(name),
       );
       if (i === 0) {

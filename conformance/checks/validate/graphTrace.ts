@@ -79,12 +79,12 @@ export class GraphMatch {
   readonly result: MatchResult;
   readonly #events: readonly TraceEvent[];
   readonly #silentCalls: readonly Call[];
+  readonly #system: GraphSystem;
+  readonly #rules: TraceRules;
 
-  constructor(
-    private readonly system: GraphSystem,
-    run: Run,
-    private readonly rules: TraceRules,
-  ) {
+  constructor(system: GraphSystem, run: Run, rules: TraceRules) {
+    this.#system = system;
+    this.#rules = rules;
     this.#events = run.events.map((event) => this.#eventOf(event));
     const silent = (this.#silentCalls = rules.silent.map((action) => ({
       action,
@@ -96,7 +96,8 @@ export class GraphMatch {
   }
 
   #eventOf(event: RecordedEvent): TraceEvent {
-    const { rules, system } = this;
+    const rules = this.#rules;
+    const system = this.#system;
     const isAction = (name: string): boolean => Object.hasOwn(system.parameterNames, name);
     const steps = namedSteps(event, rules, isAction).map(({ name, args }): EventStep => {
       if (name === 'stutter' && !isAction(name)) return name;
@@ -125,7 +126,7 @@ export class GraphMatch {
       const step = this.#events[from.matched]!.steps[from.stepIndex]!;
       const eventCalls = step === 'stutter' ? [] : [step === 'any' ? undefined : step.call];
       return (to.silentSteps > from.silentSteps ? this.#silentCalls : eventCalls)
-        .flatMap((call) => this.system.transitions(from.state, call))
+        .flatMap((call) => this.#system.transitions(from.state, call))
         .filter(({ state }) => state.every((value, column) => isSame(value, to.state[column]!)))
         .map(({ edge }) => edge);
     });

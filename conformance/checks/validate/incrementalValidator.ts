@@ -112,12 +112,14 @@ export class IncrementalValidator {
   #rejection: Rejection | undefined;
   #constants: MergedTrace['constants'] = new Map();
   #undecidedReason: string | undefined;
+  readonly #target: ValidationTarget;
+  readonly #plan: TracePlan;
+  readonly #options: ValidateOptions;
 
-  constructor(
-    private readonly target: ValidationTarget,
-    private readonly plan: TracePlan,
-    private readonly options: ValidateOptions,
-  ) {
+  constructor(target: ValidationTarget, plan: TracePlan, options: ValidateOptions) {
+    this.#target = target;
+    this.#plan = plan;
+    this.#options = options;
     this.specNames = specNamesOf(target, plan.model);
     this.#limits = { signal: new AbortController().signal, ...limitsOf(target, options) };
     this.#stepsMax = options.stepsMax ?? statesMaxDefault;
@@ -131,8 +133,8 @@ export class IncrementalValidator {
   /** Returns false if the verdict is already final. */
   async start(run: Pick<MergedTrace, 'name' | 'constants' | 'starts'>): Promise<boolean> {
     const decoder = (this.#decoder = new RunDecoder(
-      this.plan.model,
-      this.plan.rules.composed,
+      this.#plan.model,
+      this.#plan.rules.composed,
       run,
     ));
     const [name, constants] = [run.name, decoder.constants];
@@ -141,10 +143,10 @@ export class IncrementalValidator {
     this.#gaps = snapshotGaps(starts);
     this.#constants = constants;
     this.#coverage.startRun(starts);
-    this.plan.plan([{ name, constants, starts, events: [], notes: [] }]);
+    this.#plan.plan([{ name, constants, starts, events: [], notes: [] }]);
     for (const { values } of starts) this.#observe(values.keys());
     try {
-      const runModel = (this.#runModel = await RunModel.load(this.plan, constants, this.#limits));
+      const runModel = (this.#runModel = await RunModel.load(this.#plan, constants, this.#limits));
       const states = withinLazyBudget(this.#limits, () => runModel.starts(starts));
       this.#candidates = states.map((state) => ({ state, unrecorded: [] }));
       if (states.length === 0) this.#rejection = explainStart(runModel, starts);
@@ -165,10 +167,10 @@ export class IncrementalValidator {
     try {
       this.#observe(recorded.changed?.keys() ?? []);
       if (this.#isChecking)
-        withinLazyBudget(this.#limits, () => this.#advance(this.plan.resolve(recorded)));
+        withinLazyBudget(this.#limits, () => this.#advance(this.#plan.resolve(recorded)));
     } catch (error) {
       if (error instanceof FailedAssertion)
-        this.#reject(this.plan.resolve(recorded), [error.state], error);
+        this.#reject(this.#plan.resolve(recorded), [error.state], error);
       else this.#giveUp(error, recorded);
     }
     return this.#isChecking;
@@ -196,7 +198,7 @@ export class IncrementalValidator {
     this.#lastMatched = event;
     this.#matchedCount += 1;
     this.#coverage.add(event);
-    this.#hasConstrainedSpec ||= constrainsSpec(this.plan, event);
+    this.#hasConstrainedSpec ||= constrainsSpec(this.#plan, event);
   }
 
   #match(
@@ -217,7 +219,7 @@ export class IncrementalValidator {
     const { system, rules, eventOf } = this.#runModel;
     const stepper = new Stepper(system, rules, Math.min(this.#stepsMax, corruptedStepsMax));
     const matches = stepper.matchEvent(
-      eventOf(this.plan.corrupt(event)),
+      eventOf(this.#plan.corrupt(event)),
       statesOf(this.#candidates),
     );
     this.#negativeControls.rejected = Number(matches.length === 0);
@@ -241,7 +243,7 @@ export class IncrementalValidator {
   ): Candidate {
     let { unrecorded } = candidate;
     const { changed, partial } = event.event;
-    if (this.target.binding !== undefined || changed === undefined || partial)
+    if (this.#target.binding !== undefined || changed === undefined || partial)
       return { state, unrecorded };
     for (const [column, kind] of event.columns.entries()) {
       if (kind !== 'unconstrained' || unrecorded.some((each) => each.column === column)) continue;
@@ -258,8 +260,8 @@ export class IncrementalValidator {
    * run names it.
    */
   #observe(names: Iterable<string>): void {
-    if (this.target.binding !== undefined) return;
-    const columns = this.plan.observe(names);
+    if (this.#target.binding !== undefined) return;
+    const columns = this.#plan.observe(names);
     if (columns.length === 0 || this.#candidates.length === 0) return;
     const conflictingChanges = this.#candidates.map(({ unrecorded }) =>
       unrecorded.find(({ column }) => columns.includes(column)),
@@ -271,7 +273,7 @@ export class IncrementalValidator {
     if (!this.#isComplete) return this.#stopAtSilentLimit(latest.event.event);
     this.#rejection = explainEvent(this.#runModel, {
       ...latest,
-      event: this.plan.resolve(latest.event.event),
+      event: this.#plan.resolve(latest.event.event),
     });
   }
 
@@ -285,7 +287,9 @@ export class IncrementalValidator {
 
   /** Returns the outcome as if the run ended here. */
   outcome({ unfinished, isInterrupted, doubts = [], ...read }: RunEnding = {}): ValidateOutcome {
-    const { target, plan, options } = this;
+    const target = this.#target;
+    const plan = this.#plan;
+    const options = this.#options;
     const [name, events] = [this.#name, this.#eventCount];
     const rejection = this.#rejection && withSilentMax(this.#rejection, plan.rules);
     const rejectionNotes = rejection ? this.#decoder!.rejectionNotes : [];

@@ -112,13 +112,15 @@ export class Stepper<C = Call> {
    * ends that path instead of being thrown.
    */
   assertion: FailedAssertion | undefined;
+  readonly #system: System<C>;
+  readonly #rules: MatchRules<C>;
+  readonly #positionsMax: number;
 
   /** `positionsMax` limits the positions that silent steps add before one step of an event. */
-  constructor(
-    private readonly system: System<C>,
-    private readonly rules: MatchRules<C>,
-    private readonly positionsMax = Infinity,
-  ) {
+  constructor(system: System<C>, rules: MatchRules<C>, positionsMax = Infinity) {
+    this.#system = system;
+    this.#rules = rules;
+    this.#positionsMax = positionsMax;
     this.silentMax = rules.silent?.length ? (rules.silentMax ?? Infinity) : 0;
   }
 
@@ -141,7 +143,7 @@ export class Stepper<C = Call> {
   /** Undefined if an assertion failed. */
   #successors(current: State, call?: C): readonly State[] | undefined {
     try {
-      return this.system.successors(current, call);
+      return this.#system.successors(current, call);
     } catch (error) {
       if (this.silentMax === 0 || !(error instanceof FailedAssertion)) throw error;
       this.assertion = error;
@@ -169,7 +171,7 @@ export class Stepper<C = Call> {
 
   takeSilentStep(position: Position): readonly Position[] {
     if (position.silentSteps >= this.silentMax) return [];
-    const states = this.rules.silent!.flatMap(
+    const states = this.#rules.silent!.flatMap(
       (call) => this.#successors(position.state, call) ?? [],
     );
     return this.#toPositions(position, states, {
@@ -203,7 +205,7 @@ export class Stepper<C = Call> {
   }
 
   #toPositions(from: Position, states: readonly State[], to: Omit<Position, 'state'>): Position[] {
-    const { violatedBy, keepsViolatingStates } = this.rules;
+    const { violatedBy, keepsViolatingStates } = this.#rules;
     const { stepIndex, base, silentSteps } = to;
     const positions: Position[] = [];
     spend(states.length + 1);
@@ -221,7 +223,7 @@ export class Stepper<C = Call> {
     const closure = positions.filter((position) => isNew(this.#keyOf(position)));
     // The loop also visits the positions that it appends.
     for (const position of closure) {
-      if (closure.length - positions.length > this.positionsMax) {
+      if (closure.length - positions.length > this.#positionsMax) {
         this.isTruncated = true;
         break;
       }
@@ -374,12 +376,12 @@ class Search<C> {
   #furthest: FurthestNode | undefined;
   /** For each lane, the highest number of its events that any order has matched. */
   readonly #maxMatched: number[] = [];
+  readonly #events: Events<C>;
+  readonly #options: MatchOptions<C>;
 
-  constructor(
-    system: System<C>,
-    private readonly events: Events<C>,
-    private readonly options: MatchOptions<C>,
-  ) {
+  constructor(system: System<C>, events: Events<C>, options: MatchOptions<C>) {
+    this.#events = events;
+    this.#options = options;
     this.#stepper = new Stepper(system, options);
     this.#frontier =
       this.#stepper.silentMax === Infinity ? new FairFrontier() : new DepthFirstFrontier();
@@ -392,8 +394,8 @@ class Search<C> {
   }
 
   *run(): Generator<void, MatchResult> {
-    const { starts, keepsPath, stepsMax = stepsMaxDefault + this.events.length } = this.options;
-    const { stallMax = Infinity, stopsAt } = this.options;
+    const { starts, keepsPath, stepsMax = stepsMaxDefault + this.#events.length } = this.#options;
+    const { stallMax = Infinity, stopsAt } = this.#options;
     const hasSingleLane = this.#lanes.length === 1;
     const frontier = this.#frontier;
     const isUnbounded = this.#stepper.silentMax === Infinity;
@@ -402,7 +404,7 @@ class Search<C> {
     for (const state of starts)
       this.#visit({ state, stepIndex: 0, silentSteps: 0, lane: 0, matchedCounts }, -1);
     let progress = { matched: 0, iteration: 0 };
-    for (let iteration = 0; frontier.size > 0 && this.events.length > 0; iteration++) {
+    for (let iteration = 0; frontier.size > 0 && this.#events.length > 0; iteration++) {
       if (iteration % stepsPerYield === 0) yield;
       const { matched } = this.#furthest!;
       if (matched > progress.matched) progress = { matched, iteration };
@@ -438,7 +440,7 @@ class Search<C> {
       if (discardsVisited) this.#visited = this.#emptyVisited();
       for (const next of successors) {
         this.#visit(next, discardsVisited ? -1 : top.number);
-        if (this.#furthest!.matched === this.events.length) return this.#result();
+        if (this.#furthest!.matched === this.#events.length) return this.#result();
       }
     }
     const { assertion } = this.#stepper;
@@ -449,7 +451,7 @@ class Search<C> {
   /** Returns the lanes whose next event may happen now, sorted by the given order of the events. */
   #readyLanes(node: SearchNode): readonly number[] {
     const { state, stepIndex, lane, matchedCounts } = node;
-    const { interleaving, selectLanes, stopsAt } = this.options;
+    const { interleaving, selectLanes, stopsAt } = this.#options;
     const causes = interleaving?.causes;
     if (stepIndex > 0 || causes === undefined) return [lane];
     const isMet = (cause: Cause): boolean =>
@@ -480,7 +482,7 @@ class Search<C> {
       return this.#stepper
         .takeSilentStep(node)
         .map((next) => ({ ...next, lane: node.lane, matchedCounts: node.matchedCounts }));
-    const event = this.events.at(this.#nextEvent(node, lane))!;
+    const event = this.#events.at(this.#nextEvent(node, lane))!;
     const positions = this.#stepper.takeEventStep(event, node);
     if (node.stepIndex + 1 < event.steps.length)
       return positions.map((next) => ({ ...next, lane, matchedCounts: node.matchedCounts }));
@@ -549,7 +551,7 @@ class Search<C> {
   #result(): MatchResult {
     const { matched = -1, states = [] } = this.#furthest ?? {};
     const pathBack: MatchResult['pathBack'] = (isEnd) => this.#pathBack(isEnd);
-    const verdict = matched === this.events.length ? 'accepted' : 'rejected';
+    const verdict = matched === this.#events.length ? 'accepted' : 'rejected';
     return { verdict, matched, order: this.#order(), states, pathBack };
   }
 

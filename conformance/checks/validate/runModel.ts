@@ -111,12 +111,14 @@ export class RunModel {
       }),
     }),
   );
+  readonly #required: readonly Requirement[];
 
   private constructor(
     readonly system: EngineSystem,
     readonly plan: TracePlan,
-    private readonly required: readonly Requirement[],
+    required: readonly Requirement[],
   ) {
+    this.#required = required;
     const { silent, silentMax } = plan.rules;
     this.rules = {
       silent: silent.map((action) => ({ action, args: new Map() })),
@@ -191,7 +193,7 @@ export class RunModel {
     next: State,
     changedBits?: number,
   ): Requirement | undefined {
-    const { required } = this;
+    const required = this.#required;
     if (required.length === 0) return undefined;
     this.system.program.setStep(current, next);
     return required.find((each, i) => {

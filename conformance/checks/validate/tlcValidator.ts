@@ -120,12 +120,15 @@ const timeShareMsMin = 10_000;
 export class TlcValidator {
   readonly runs: BatchRun[] = [];
   #diagnosedCount = 0;
+  readonly #options: TlcValidatorOptions;
 
-  constructor(private readonly options: TlcValidatorOptions) {}
+  constructor(options: TlcValidatorOptions) {
+    this.#options = options;
+  }
 
   /** Returns one result per trace, in the same order. */
   async judge(allTraces: readonly PlannedTrace[]): Promise<TraceResult[]> {
-    const { errors, plan } = this.options;
+    const { errors, plan } = this.#options;
     const { variables } = plan.spec.declarations;
     const hasIncompleteSnapshot = ({ snapshot }: PlannedTrace): boolean =>
       snapshot !== undefined && snapshot.length < variables.length;
@@ -141,7 +144,7 @@ export class TlcValidator {
       const { matched = -1, interruption } = findProgress(this.runs, trace) ?? {};
       return matched >= 0 && matched < trace.events.length && !interruption ? matched : undefined;
     };
-    const orderedTraces = await resolveOrders(allTraces, { ...this.options, rejectedAt });
+    const orderedTraces = await resolveOrders(allTraces, { ...this.#options, rejectedAt });
     await this.#run(
       orderedTraces.flatMap(({ trace, isReordered }) => (isReordered ? [trace] : [])),
     );
@@ -181,11 +184,11 @@ export class TlcValidator {
     return results;
   }
 
-  async #run(traces: readonly PlannedTrace[], limits = this.options.limits): Promise<void> {
+  async #run(traces: readonly PlannedTrace[], limits = this.#options.limits): Promise<void> {
     for (const batch of batchesOf(traces)) {
       if (limits.signal?.aborted) return;
-      this.options.onProgress?.(`${batch.length} traces, ${eventCount(batch)} events`);
-      const run = await runBatch(batch, { ...this.options, limits });
+      this.#options.onProgress?.(`${batch.length} traces, ${eventCount(batch)} events`);
+      const run = await runBatch(batch, { ...this.#options, limits });
       // Rerun the traces separately, so that one slow trace does not prevent verdicts on the
       // others.
       if (run.reached.interruption !== undefined && batch.length > 1)
@@ -195,7 +198,7 @@ export class TlcValidator {
   }
 
   async #runSeparately(traces: readonly PlannedTrace[]): Promise<void> {
-    const { limits } = this.options;
+    const { limits } = this.#options;
     const total = limits.timeoutMs ?? Infinity;
     const timeoutMs = Math.min(total, Math.max(timeShareMsMin, Math.ceil(total / traces.length)));
     for (const trace of traces) await this.#run([trace], { ...limits, timeoutMs });
@@ -213,11 +216,11 @@ export class TlcValidator {
       return {
         undecidedReason: `${name}: TLC cannot evaluate the spec on this run: ${failure}\n${advice}`,
       };
-    const { plan, stepsMax } = this.options;
+    const { plan, stepsMax } = this.#options;
     const event = trace.events[matched]?.event;
     if (event && progress.isTruncated)
       return { undecidedReason: unmatchedText(event, silentLimitText(stepsMax)) };
-    const { property, undecided } = await findViolatedProperty(trace, progress, this.options);
+    const { property, undecided } = await findViolatedProperty(trace, progress, this.#options);
     if (undecided !== undefined) return { undecidedReason: undecided };
     if (
       failure !== undefined &&
@@ -234,8 +237,8 @@ export class TlcValidator {
       const reason = `TLC stopped before it had tried all silent steps: ${extractTlcReason(failure)}`;
       return { undecidedReason: unmatchedText(event, reason) };
     }
-    const shouldRerun = this.options.explain !== false && this.#diagnosedCount++ < diagnosesMax;
-    const rejection = await diagnose({ ...this.options, trace, ...progress, shouldRerun });
+    const shouldRerun = this.#options.explain !== false && this.#diagnosedCount++ < diagnosesMax;
+    const rejection = await diagnose({ ...this.#options, trace, ...progress, shouldRerun });
     return { rejection: { ...rejection, ...(property && { property }) } };
   }
 }

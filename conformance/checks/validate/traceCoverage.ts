@@ -94,8 +94,10 @@ export class CoverageCounter {
   /** Those of them that give no value either. */
   unconstrainedEvents = 0;
   firstUnconstrained: RecordedEvent | undefined;
+  readonly #plan: TracePlan;
 
-  constructor(private readonly plan: TracePlan) {
+  constructor(plan: TracePlan) {
+    this.#plan = plan;
     this.#variables = plan.spec.declarations.variables.map((variable) => ({
       variable,
       whole: 0,
@@ -140,7 +142,7 @@ export class CoverageCounter {
     event: RecordedEvent,
     isStateKnown: boolean,
   ): void {
-    const { name, params = [] } = this.plan.model.actions.at(action) ?? {};
+    const { name, params = [] } = this.#plan.model.actions.at(action) ?? {};
     if (name === undefined) return;
     this.#constantValues = undefined;
     this.#actions.set(name, (this.#actions.get(name) ?? 0) + 1);
@@ -210,7 +212,7 @@ export class CoverageCounter {
 
   coverage(): TraceCoverage {
     return {
-      actions: this.plan
+      actions: this.#plan
         .listActions()
         .map(({ name }) => ({ action: name, matched: this.#actions.get(name) ?? 0 })),
       variables: this.#variables.map((each) => ({ ...each })),

@@ -37,16 +37,16 @@ export function toStepViews(steps: readonly PlainStep[]): StepView[] {
  */
 export class ValueTextParser {
   readonly values = new ValueTable();
-  private readonly cache = new Map<string, TlaValue | undefined>();
+  readonly #cache = new Map<string, TlaValue | undefined>();
 
   value(text: string): TlaValue | undefined {
-    if (this.cache.has(text)) return this.cache.get(text);
-    const value = this.parse(text);
-    this.cache.set(text, value);
+    if (this.#cache.has(text)) return this.#cache.get(text);
+    const value = this.#parse(text);
+    this.#cache.set(text, value);
     return value;
   }
 
-  private parse(text: string): TlaValue | undefined {
+  #parse(text: string): TlaValue | undefined {
     return unlessThrown(ValueError, () => this.values.value(this.values.parse(text)));
   }
 

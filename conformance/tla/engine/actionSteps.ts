@@ -86,15 +86,19 @@ export function leafRoute(syntax: SpecSyntax, leaf: Leaf, params: readonly strin
 }
 
 class RouteWriter {
-  constructor(
-    private readonly reader: TermReader,
-    private readonly filters: readonly Parameter[],
-    private readonly route: ActionRoute,
-  ) {}
+  readonly #reader: TermReader;
+  readonly #filters: readonly Parameter[];
+  readonly #route: ActionRoute;
+
+  constructor(reader: TermReader, filters: readonly Parameter[], route: ActionRoute) {
+    this.#reader = reader;
+    this.#filters = filters;
+    this.#route = route;
+  }
 
   term(key: string): Term {
-    const { path, expression, buildTerm } = this.route;
-    const action = buildTerm?.(this.filters) ?? this.reader.term(expression);
+    const { path, expression, buildTerm } = this.#route;
+    const action = buildTerm?.(this.#filters) ?? this.#reader.term(expression);
     return path.reduceRight(
       (body, layer, i) => this.#wrapInLayer(layer, body, `${key} ${i}`),
       action,
@@ -103,7 +107,7 @@ class RouteWriter {
 
   #wrapInLayer(layer: RouteLayer, body: Term, key: string): Term {
     if (layer.kind === 'argument') return this.#withArgumentCheck(layer, body);
-    const readTerm = (each: Leaf['expression']): Term => this.reader.term(each);
+    const readTerm = (each: Leaf['expression']): Term => this.#reader.term(each);
     if (layer.kind === 'siblings') {
       const conjuncts = [...layer.before.map(readTerm), body, ...layer.after.map(readTerm)];
       return builtin('\\land', conjuncts, body.span);
@@ -113,8 +117,8 @@ class RouteWriter {
       if (operator.params.length === 0) return body;
       // A local copy of the operator binds its parameters for `body`.
       const id = `${operator.id} of ${key}`;
-      const copy: Operator = { ...this.reader.operator(operator), id, body };
-      const args = this.reader.syntax.operands(expression).map(readTerm);
+      const copy: Operator = { ...this.#reader.operator(operator), id, body };
+      const args = this.#reader.syntax.operands(expression).map(readTerm);
       const call: Term = { kind: 'call', operator: copy, args, span: body.span };
       return { kind: 'let', operators: [copy], body: call, span: body.span };
     }
@@ -142,8 +146,8 @@ class RouteWriter {
     const value =
       operand === undefined
         ? parameter({ ...boundVariable!, arity: 0 }, body.span)
-        : this.reader.term(operand);
-    const check = (isFinal: boolean): Term => accepts(this.filters[index]!, value, isFinal);
+        : this.#reader.term(operand);
+    const check = (isFinal: boolean): Term => accepts(this.#filters[index]!, value, isFinal);
     const conjuncts = boundVariable ? [check(true), body] : [check(false), body, check(true)];
     return builtin('\\land', conjuncts, body.span);
   }
@@ -156,10 +160,10 @@ class RouteWriter {
     const { params, isTuple, domain } = binder;
     if (isTuple || domain === undefined) return [binder];
     return params.map((param) => {
-      const layer = this.route.path.find(
+      const layer = this.#route.path.find(
         (each): each is ArgumentLayer => each.kind === 'argument' && each.bound?.id === param.id,
       );
-      const filter = layer && parameter(this.filters[layer.index]!, domain.span);
+      const filter = layer && parameter(this.#filters[layer.index]!, domain.span);
       const set = filter ? builtin('$Narrowed', [filter, domain], domain.span) : domain;
       return { params: [param], isTuple, domain: set };
     });

@@ -8,32 +8,38 @@ type State = readonly Value[];
 
 export class Lasso {
   #position = 0;
+  readonly #states: readonly State[];
+  /** The index of the state that follows the last one. */
+  readonly #loopStart: number;
+  /** Tells the compiled formulas on which step they are evaluated. */
+  readonly #setStep: (now: State, next: State) => unknown;
 
   constructor(
-    private readonly states: readonly State[],
-    /** The index of the state that follows the last one. */
-    private readonly loopStart: number,
-    /** Tells the compiled formulas on which step they are evaluated. */
-    private readonly setStep: (now: State, next: State) => unknown,
+    states: readonly State[],
+    loopStart: number,
+    setStep: (now: State, next: State) => unknown,
   ) {
+    this.#states = states;
+    this.#loopStart = loopStart;
+    this.#setStep = setStep;
     this.#moveTo(0);
   }
 
   #moveTo(position: number): void {
-    const { states, loopStart } = this;
+    const states = this.#states;
     this.#position = position;
-    this.setStep(states[position]!, states[position + 1] ?? states[loopStart]!);
+    this.#setStep(states[position]!, states[position + 1] ?? states[this.#loopStart]!);
   }
 
   /** Whether the formula holds at the current position and at every later one. */
   always(holds: () => boolean): boolean {
     const originalPosition = this.#position;
     // Counts the work against the time and memory limits.
-    spend(this.states.length);
+    spend(this.#states.length);
     try {
       for (
-        let position = Math.min(originalPosition, this.loopStart);
-        position < this.states.length;
+        let position = Math.min(originalPosition, this.#loopStart);
+        position < this.#states.length;
         position++
       ) {
         this.#moveTo(position);

@@ -26,11 +26,13 @@ class Substituter {
   readonly #suffix = ` in instance ${++instanceCount}`;
   readonly #copies = new Map<string, Operator>();
   readonly #inner = new Map<string, Substituter>();
+  readonly #substitutions: ReadonlyMap<string, Term>;
+  readonly #isRenaming: boolean;
 
-  constructor(
-    private readonly substitutions: ReadonlyMap<string, Term>,
-    private readonly isRenaming: boolean,
-  ) {}
+  constructor(substitutions: ReadonlyMap<string, Term>, isRenaming: boolean) {
+    this.#substitutions = substitutions;
+    this.#isRenaming = isRenaming;
+  }
 
   apply(term: Term): Term {
     switch (term.kind) {
@@ -72,7 +74,7 @@ class Substituter {
   #applyToDeclared(term: Extract<Term, { id: string }>): Term {
     const { span } = term;
     const args = this.#applyToAll(term.args);
-    const substitute = this.substitutions.get(term.id);
+    const substitute = this.#substitutions.get(term.id);
     if (substitute === undefined) {
       const operator = term.kind === 'constant' && term.operator && this.#copy(term.operator);
       return { ...term, args, ...(operator && { operator }) };
@@ -95,9 +97,9 @@ class Substituter {
   }
 
   #applyToBuiltin(term: Extract<Term, { kind: 'builtin' }>): Term {
-    if (this.isRenaming || !enablingOperators.has(term.name))
+    if (this.#isRenaming || !enablingOperators.has(term.name))
       return { ...term, args: this.#applyToAll(term.args) };
-    return { kind: 'instance', substitutions: this.substitutions, body: term, span: term.span };
+    return { kind: 'instance', substitutions: this.#substitutions, body: term, span: term.span };
   }
 
   #applyToInstance(term: Instance): Term {
@@ -108,10 +110,10 @@ class Substituter {
 
   /** An INSTANCE binds the names that it substitutes, but a nested module may use others too. */
   #forBodyOf({ substitutions }: Instance): Substituter {
-    const visible = [...this.substitutions].filter(([id]) => !substitutions.has(id));
-    if (visible.length === this.substitutions.size) return this;
+    const visible = [...this.#substitutions].filter(([id]) => !substitutions.has(id));
+    if (visible.length === this.#substitutions.size) return this;
     const key = visible.map(([id]) => id).join();
-    const inner = this.#inner.get(key) ?? new Substituter(new Map(visible), this.isRenaming);
+    const inner = this.#inner.get(key) ?? new Substituter(new Map(visible), this.#isRenaming);
     this.#inner.set(key, inner);
     return inner;
   }

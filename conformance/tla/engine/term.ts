@@ -148,14 +148,16 @@ export class TermReader {
   /** All definitions of an INSTANCE share one element with its substitutions. */
   readonly #substitutes = new Map<XmlElement, Term>();
   readonly #letOperatorIds = new Set<string>();
+  readonly #resolveInstance: InstanceResolver;
 
   /** With no `constants` from a cfg, the terms are those of the spec as it is written. */
   constructor(
     readonly syntax: SpecSyntax,
     constants: readonly CfgConstant[],
     readonly replacements: DefinitionReplacements = new Map(),
-    private readonly resolveInstance: InstanceResolver = (instance) => instance,
+    resolveInstance: InstanceResolver = (instance) => instance,
   ) {
+    this.#resolveInstance = resolveInstance;
     this.#overrides = resolveOverrides(syntax, constants);
   }
 
@@ -360,7 +362,7 @@ export class TermReader {
       substitutions.set(childText(declared, 'UID'), term);
     }
     const body = this.term(this.#requireChild(element, 'body', span));
-    return this.resolveInstance({ kind: 'instance', substitutions, body, span }, (id) =>
+    return this.#resolveInstance({ kind: 'instance', substitutions, body, span }, (id) =>
       this.#letOperatorIds.has(id),
     );
   }

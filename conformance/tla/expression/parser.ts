@@ -153,12 +153,15 @@ const wordAt = ({ diagnostic: { source = '', column = 1 } }: SpecError): string 
 
 export class ExpressionParser {
   #standard: SpecSyntax | undefined;
+  readonly #scope: ExpressionScope;
 
-  constructor(private readonly scope: ExpressionScope) {}
+  constructor(scope: ExpressionScope) {
+    this.#scope = scope;
+  }
 
   /** The words that an expression may use, including standard ones once something was parsed. */
   get names(): string[] {
-    const all = [...this.scope.syntax.visible, ...(this.#standard?.visible ?? [])];
+    const all = [...this.#scope.syntax.visible, ...(this.#standard?.visible ?? [])];
     return [...new Set(all.map(({ name }) => name))].filter((name) =>
       /^\w[\w!]*\w$|^\w$/.test(name),
     );
@@ -167,7 +170,7 @@ export class ExpressionParser {
   /** Throws `ExpressionError` for a mistake in one of the texts. */
   async parse(texts: readonly string[], options: ParseOptions): Promise<ParsedExpressions> {
     for (const text of texts) checkText(text);
-    const { source, syntax } = this.scope;
+    const { source, syntax } = this.#scope;
     this.#standard ??= await loadStandardModules(source);
     const ascii = texts.map((text) => expressionToAscii(text).text).join('\n');
     const words = new Set(lexemesOf(ascii));
@@ -220,7 +223,7 @@ export class ExpressionParser {
   /** `targets` maps the name of each stand-in to the definition that it stands for. */
   #moduleFor(attempt: Attempt): { text: string; targets: Map<string, Definition> } {
     const { isWhole, modelValues, standardOperators } = attempt;
-    const { syntax, sources } = this.scope;
+    const { syntax, sources } = this.#scope;
     const texts = attempt.texts.map((text) => expressionToAscii(text).text);
     const mentioned = isWhole ? [] : mentionedIn(texts.join('\n'), syntax);
     const own = new Map(mentioned.map(({ name }) => [standInName(name), syntax.named(name)!]));
@@ -241,8 +244,8 @@ export class ExpressionParser {
   }
 
   async #export(text: string, { isWhole }: Attempt, { signal }: ParseOptions): Promise<SpecSyntax> {
-    const { syntax, sources } = this.scope;
-    const source = { ...this.scope.source, ...(signal && { signal }) };
+    const { syntax, sources } = this.#scope;
+    const source = { ...this.#scope.source, ...(signal && { signal }) };
     if (!isWhole)
       return readAt(
         idOffsets.expressions,
@@ -273,7 +276,7 @@ export class ExpressionParser {
     const modelValues = [...attempt.modelValues];
     const syntax = attempt.isWhole
       ? parsed.linkedWith(linked, [])
-      : this.scope.syntax.linkedWith(
+      : this.#scope.syntax.linkedWith(
           linked,
           modelValues.map((name) => parsed.named(name)!),
         );

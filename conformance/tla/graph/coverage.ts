@@ -46,16 +46,16 @@ export function sumByAction(
 
 /** Records which edges the code has taken. */
 export class EdgeCoverage {
-  private readonly graph: StateGraph;
+  readonly #graph: StateGraph;
   /** Indexed by edge: 1 if the code took it. */
   readonly taken: Uint8Array;
   replayed = 0;
-  private readonly ignored: ReadonlySet<string>;
+  readonly #ignored: ReadonlySet<string>;
 
   constructor(graph: StateGraph, ignored: readonly string[] = []) {
-    this.graph = graph;
+    this.#graph = graph;
     this.taken = new Uint8Array(graph.edgeCount);
-    this.ignored = new Set(ignored);
+    this.#ignored = new Set(ignored);
   }
 
   cover(edge: number): void {
@@ -70,7 +70,7 @@ export class EdgeCoverage {
 
   /** The coverage of each label of the graph, including labels without edges. */
   labels(): ActionCoverage[] {
-    const { labels, edgeLabel, edgeCount } = this.graph;
+    const { labels, edgeLabel, edgeCount } = this.#graph;
     const edges = new Int32Array(labels.length);
     const replayed = new Int32Array(labels.length);
     for (let edge = 0; edge < edgeCount; edge += 1) {
@@ -89,7 +89,7 @@ export class EdgeCoverage {
    * Returns the coverage per action, in the order of `actions` and including actions without edges.
    */
   actions(actions: Iterable<string>): ActionCoverage[] {
-    return sumByAction(actions, this.labels(), this.ignored);
+    return sumByAction(actions, this.labels(), this.#ignored);
   }
 
   /** Adds the edges that another run on the same graph covered. */
@@ -99,16 +99,16 @@ export class EdgeCoverage {
 
   /** The number of edges whose action the binding ignores. */
   get ignoredEdges(): number {
-    if (this.ignored.size === 0) return 0;
+    if (this.#ignored.size === 0) return 0;
     return this.actions([]).reduce((sum, each) => sum + (each.ignored ? each.edges : 0), 0);
   }
 
   /** Returns up to `limit` distinct labels of edges that the code did not take. */
   uncoveredLabels(limit: number): string[] {
-    const { edgeCount, edgeLabel } = this.graph;
+    const { edgeCount, edgeLabel } = this.#graph;
     const labelIndexes = new Set<number>();
     for (let edge = 0; edge < edgeCount && labelIndexes.size < limit; edge += 1)
       if (this.taken[edge] !== 1) labelIndexes.add(edgeLabel[edge] as number);
-    return [...labelIndexes].sort((a, b) => a - b).map((label) => labelText(this.graph, label));
+    return [...labelIndexes].sort((a, b) => a - b).map((label) => labelText(this.#graph, label));
   }
 }

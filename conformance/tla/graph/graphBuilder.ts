@@ -12,65 +12,65 @@ const incompleteDumpAdvice = 'the dump is incomplete: free some disk space and r
 export class GraphBuilder {
   readonly values: ValueTable;
   readonly labels: EdgeLabel[] = [];
-  private readonly variables: readonly string[];
-  private rows: Int32Array;
-  private hasState: Uint8Array = new Uint8Array(1024);
-  private stateCount = 0;
+  readonly #variables: readonly string[];
+  #rows: Int32Array;
+  #hasState: Uint8Array = new Uint8Array(1024);
+  #stateCount = 0;
   /** One more than the highest node index that an edge or a state has used. */
-  private referencedCount = 0;
-  private readonly initial = new Int32List(16);
-  private readonly sources = new Int32List();
-  private readonly targets = new Int32List();
-  private readonly edgeLabels = new Int32List();
-  private readonly labelIndexes = new Map<string, number>();
+  #referencedCount = 0;
+  readonly #initial = new Int32List(16);
+  readonly #sources = new Int32List();
+  readonly #targets = new Int32List();
+  readonly #edgeLabels = new Int32List();
+  readonly #labelIndexes = new Map<string, number>();
 
   constructor(variables: readonly string[], values: ValueTable) {
-    this.variables = variables;
+    this.#variables = variables;
     this.values = values;
-    this.rows = new Int32Array(1024 * variables.length);
+    this.#rows = new Int32Array(1024 * variables.length);
   }
 
   /** Interns a label and returns its index. */
   label(label: EdgeLabel): number {
     const argumentIds = label.args.map((argument) => this.values.intern(argument));
     const key = JSON.stringify([label.action, ...argumentIds]);
-    const existingIndex = this.labelIndexes.get(key);
+    const existingIndex = this.#labelIndexes.get(key);
     if (existingIndex !== undefined) return existingIndex;
     const labelIndex = this.labels.length;
     const args = argumentIds.map((id) => this.values.value(id));
     this.labels.push(Object.freeze({ action: label.action, args: Object.freeze(args) }));
-    this.labelIndexes.set(key, labelIndex);
+    this.#labelIndexes.set(key, labelIndex);
     return labelIndex;
   }
 
   addEdge(source: number, label: number, target: number): void {
-    this.sources.push(source);
-    this.edgeLabels.push(label);
-    this.targets.push(target);
+    this.#sources.push(source);
+    this.#edgeLabels.push(label);
+    this.#targets.push(target);
     const referenced = (source > target ? source : target) + 1;
-    if (referenced > this.referencedCount) this.referencedCount = referenced;
+    if (referenced > this.#referencedCount) this.#referencedCount = referenced;
   }
 
   /** Sets the state of `node`. `row` holds its value IDs, in the order of the variables. */
   addState(node: number, row: Int32Array, isInitial: boolean): void {
-    const width = this.variables.length;
-    if (node >= this.hasState.length) this.grow(node + 1);
+    const width = this.#variables.length;
+    if (node >= this.#hasState.length) this.#grow(node + 1);
     const start = node * width;
-    if (this.hasState[node] === 1) {
+    if (this.#hasState[node] === 1) {
       for (let i = 0; i < width; i++)
-        if (this.rows[start + i] !== row[i]) this.failFingerprintCollision(node);
+        if (this.#rows[start + i] !== row[i]) this.#failFingerprintCollision(node);
       return;
     }
-    for (let i = 0; i < width; i++) this.rows[start + i] = row[i]!;
-    this.hasState[node] = 1;
-    this.stateCount++;
-    if (node >= this.referencedCount) this.referencedCount = node + 1;
-    if (isInitial) this.initial.push(node);
+    for (let i = 0; i < width; i++) this.#rows[start + i] = row[i]!;
+    this.#hasState[node] = 1;
+    this.#stateCount++;
+    if (node >= this.#referencedCount) this.#referencedCount = node + 1;
+    if (isInitial) this.#initial.push(node);
   }
 
   finish(allowNoEdges = false): StateGraph {
-    this.checkComplete();
-    const edges = this.compressEdges();
+    this.#checkComplete();
+    const edges = this.#compressEdges();
     if (edges.edgeTarget.length === 0 && !allowNoEdges) {
       throw new GraphError(
         'no-edges',
@@ -78,32 +78,32 @@ export class GraphBuilder {
         'check Next and the constraints of the cfg: no action is ever enabled, or the constraints exclude every step',
       );
     }
-    const nodeCount = this.stateCount;
+    const nodeCount = this.#stateCount;
     return {
-      variables: Object.freeze([...this.variables]),
+      variables: Object.freeze([...this.#variables]),
       values: this.values,
       nodeCount,
-      states: this.rows.slice(0, nodeCount * this.variables.length),
-      initial: this.initial.toArray(),
+      states: this.#rows.slice(0, nodeCount * this.#variables.length),
+      initial: this.#initial.toArray(),
       ...edges,
       labels: Object.freeze(this.labels),
       edgeCount: edges.edgeTarget.length,
-      rawEdgeCount: this.sources.length,
+      rawEdgeCount: this.#sources.length,
     };
   }
 
-  private grow(count: number): void {
+  #grow(count: number): void {
     const hasState = new Uint8Array(
-      Math.max(count, this.hasState.length + (this.hasState.length >> 1)),
+      Math.max(count, this.#hasState.length + (this.#hasState.length >> 1)),
     );
-    hasState.set(this.hasState);
-    this.hasState = hasState;
-    const rows = new Int32Array(hasState.length * this.variables.length);
-    rows.set(this.rows);
-    this.rows = rows;
+    hasState.set(this.#hasState);
+    this.#hasState = hasState;
+    const rows = new Int32Array(hasState.length * this.#variables.length);
+    rows.set(this.#rows);
+    this.#rows = rows;
   }
 
-  private failFingerprintCollision(node: number): never {
+  #failFingerprintCollision(node: number): never {
     throw new GraphError(
       'duplicate-node',
       `two different states of the dump have the same fingerprint (node ${node})`,
@@ -111,35 +111,35 @@ export class GraphBuilder {
     );
   }
 
-  private checkComplete(): void {
-    if (this.stateCount === 0) {
+  #checkComplete(): void {
+    if (this.#stateCount === 0) {
       throw new GraphError('no-states', 'the dump holds no states', incompleteDumpAdvice);
     }
-    if (this.referencedCount !== this.stateCount) {
-      const missing = this.referencedCount - this.stateCount;
+    if (this.#referencedCount !== this.#stateCount) {
+      const missing = this.#referencedCount - this.#stateCount;
       throw new GraphError(
         'undefined-node',
         `${missing} states appear in edges but are never defined`,
         incompleteDumpAdvice,
       );
     }
-    if (this.initial.length === 0) {
+    if (this.#initial.length === 0) {
       throw new GraphError('no-initial', 'the dump has no initial state', incompleteDumpAdvice);
     }
-    this.checkStatesDistinct();
+    this.#checkStatesDistinct();
   }
 
   /**
    * Throws if equal states have different fingerprints, which means that TLC ran with a VIEW that
    * depends on more than the state.
    */
-  private checkStatesDistinct(): void {
-    const width = this.variables.length;
-    const rows = this.rows;
+  #checkStatesDistinct(): void {
+    const width = this.#variables.length;
+    const rows = this.#rows;
     let size = 1024;
-    while (size < this.stateCount * 2) size *= 2;
+    while (size < this.#stateCount * 2) size *= 2;
     const slots = new Int32Array(size);
-    for (let node = 0; node < this.stateCount; node++) {
+    for (let node = 0; node < this.#stateCount; node++) {
       const start = node * width;
       let hash = 0;
       for (let i = start; i < start + width; i++) {
@@ -167,19 +167,19 @@ export class GraphBuilder {
   }
 
   /** Groups the edges by source in insertion order, and removes duplicates. */
-  private compressEdges(): Pick<StateGraph, 'edgeOffset' | 'edgeTarget' | 'edgeLabel'> {
-    const count = this.sources.length;
-    const edgeOffset = new Int32Array(this.stateCount + 1);
-    const sources = this.sources.items;
+  #compressEdges(): Pick<StateGraph, 'edgeOffset' | 'edgeTarget' | 'edgeLabel'> {
+    const count = this.#sources.length;
+    const edgeOffset = new Int32Array(this.#stateCount + 1);
+    const sources = this.#sources.items;
     for (let i = 0; i < count; i++) edgeOffset[sources[i]! + 1]!++;
-    for (let n = 0; n < this.stateCount; n++) edgeOffset[n + 1]! += edgeOffset[n]!;
+    for (let n = 0; n < this.#stateCount; n++) edgeOffset[n + 1]! += edgeOffset[n]!;
     const cursor = edgeOffset.slice();
     const target = new Int32Array(count);
     const label = new Int32Array(count);
     for (let i = 0; i < count; i++) {
       const at = cursor[sources[i]!]!++;
-      target[at] = this.targets.items[i]!;
-      label[at] = this.edgeLabels.items[i]!;
+      target[at] = this.#targets.items[i]!;
+      label[at] = this.#edgeLabels.items[i]!;
     }
     const uniqueCount = removeDuplicateEdges(edgeOffset, target, label, this.labels.length);
     return {

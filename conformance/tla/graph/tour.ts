@@ -46,13 +46,13 @@ class PathTree {
    * one.
    */
   readonly edge: Int32Array;
-  private readonly source: Int32Array;
+  readonly #source: Int32Array;
 
   constructor(graph: StateGraph, from: ArrayLike<number>) {
     const order = new Int32Array(graph.nodeCount);
     this.depth = new Int32Array(graph.nodeCount).fill(-1);
     this.edge = new Int32Array(graph.nodeCount).fill(-1);
-    this.source = new Int32Array(graph.nodeCount).fill(-1);
+    this.#source = new Int32Array(graph.nodeCount).fill(-1);
     let count = 0;
     for (let i = 0; i < from.length; i++) {
       const node = from[i]!;
@@ -67,7 +67,7 @@ class PathTree {
         if (this.depth[target] !== -1) continue;
         this.depth[target] = this.depth[node]! + 1;
         this.edge[target] = e;
-        this.source[target] = node;
+        this.#source[target] = node;
         order[count++] = target;
       }
     }
@@ -87,7 +87,7 @@ class PathTree {
     let at = node;
     for (let i = length - 1; i >= 0; i--) {
       edges[i] = this.edge[at]!;
-      at = this.source[at]!;
+      at = this.#source[at]!;
     }
     return { start: at, edges };
   }
@@ -167,59 +167,60 @@ function extendTour(
 
 class TourSearch {
   readonly graph: StateGraph;
-  private readonly isCovered: Uint8Array;
+  readonly #isCovered: Uint8Array;
   /**
    * For each node, how many of its edges are known to be covered. Edges are counted from a starting
    * edge that the seed selects.
    */
-  private readonly cursor: Int32Array;
-  private readonly seed: number;
+  readonly #cursor: Int32Array;
+  readonly #seed: number;
   /** Marks the nodes from which no uncovered edge is reachable. */
-  private readonly isExhausted: Uint8Array;
-  private readonly visited: Int32Array;
-  private readonly parentEdge: Int32Array;
-  private readonly parentNode: Int32Array;
-  private readonly queue: Int32Array = new Int32Array(searchNodesMax + 1);
-  private readonly hops: Int32Array = new Int32Array(searchNodesMax + 1);
+  readonly #isExhausted: Uint8Array;
+  readonly #visited: Int32Array;
+  readonly #parentEdge: Int32Array;
+  readonly #parentNode: Int32Array;
+  readonly #queue: Int32Array = new Int32Array(searchNodesMax + 1);
+  readonly #hops: Int32Array = new Int32Array(searchNodesMax + 1);
   /** Numbers the breadth-first searches. `visited` holds the last search that reached each node. */
-  private searchNumber = 0;
+  #searchNumber = 0;
 
   /**
    * For state coverage, the edge by which the shortest-path tree reaches each state. That edge
    * counts as covered once a tour visits the state by any edge. Undefined for edge coverage.
    */
-  private readonly treeEdges: Int32Array | undefined;
+  readonly #treeEdges: Int32Array | undefined;
 
   constructor(graph: StateGraph, options: TourOptions, tree: PathTree) {
     this.graph = graph;
-    this.seed = options.seed ?? 0;
-    this.treeEdges = options.states === true ? tree.edge : undefined;
-    this.isCovered = new Uint8Array(graph.edgeCount);
-    if (this.treeEdges !== undefined) {
-      this.isCovered.fill(1);
-      for (const edge of this.treeEdges) if (edge >= 0) this.isCovered[edge] = 0;
+    this.#seed = options.seed ?? 0;
+    this.#treeEdges = options.states === true ? tree.edge : undefined;
+    this.#isCovered = new Uint8Array(graph.edgeCount);
+    if (this.#treeEdges !== undefined) {
+      this.#isCovered.fill(1);
+      for (const edge of this.#treeEdges) if (edge >= 0) this.#isCovered[edge] = 0;
     }
-    this.cursor = new Int32Array(graph.nodeCount);
-    this.isExhausted = new Uint8Array(graph.nodeCount);
-    this.visited = new Int32Array(graph.nodeCount);
-    this.parentEdge = new Int32Array(graph.nodeCount);
-    this.parentNode = new Int32Array(graph.nodeCount);
+    this.#cursor = new Int32Array(graph.nodeCount);
+    this.#isExhausted = new Uint8Array(graph.nodeCount);
+    this.#visited = new Int32Array(graph.nodeCount);
+    this.#parentEdge = new Int32Array(graph.nodeCount);
+    this.#parentNode = new Int32Array(graph.nodeCount);
   }
 
   /** Returns the node's next uncovered edge, or -1 if all of its edges are covered. */
   nextUncoveredEdge(node: number): number {
     const firstEdge = this.graph.edgeOffset[node]!;
     const degree = this.graph.edgeOffset[node + 1]! - firstEdge;
-    if (this.cursor[node]! >= degree) return -1;
-    const rotation = this.seed === 0 ? 0 : (Math.imul(node ^ this.seed, 0x9e3779b1) >>> 8) % degree;
-    for (let i = this.cursor[node]!; i < degree; i++) {
+    if (this.#cursor[node]! >= degree) return -1;
+    const rotation =
+      this.#seed === 0 ? 0 : (Math.imul(node ^ this.#seed, 0x9e3779b1) >>> 8) % degree;
+    for (let i = this.#cursor[node]!; i < degree; i++) {
       const edge = firstEdge + ((i + rotation) % degree);
-      if (this.isCovered[edge] === 0) {
-        this.cursor[node] = i;
+      if (this.#isCovered[edge] === 0) {
+        this.#cursor[node] = i;
         return edge;
       }
     }
-    this.cursor[node] = degree;
+    this.#cursor[node] = degree;
     return -1;
   }
 
@@ -229,9 +230,9 @@ class TourSearch {
 
   /** Appends the edge to `path`, marks it as covered, and returns its target. */
   take(edge: number, path: number[], target: number): number {
-    this.isCovered[edge] = 1;
-    const treeEdge = this.treeEdges?.[target] ?? -1;
-    if (treeEdge >= 0) this.isCovered[treeEdge] = 1;
+    this.#isCovered[edge] = 1;
+    const treeEdge = this.#treeEdges?.[target] ?? -1;
+    if (treeEdge >= 0) this.#isCovered[treeEdge] = 1;
     path.push(edge);
     return target;
   }
@@ -242,9 +243,11 @@ class TourSearch {
    */
   findPathToUncovered(from: number, hopsMax: number): number[] | undefined {
     if (hopsMax <= 0) return undefined;
-    const { queue, hops, graph } = this;
-    const searchNumber = ++this.searchNumber;
-    this.visited[from] = searchNumber;
+    const { graph } = this;
+    const queue = this.#queue;
+    const hops = this.#hops;
+    const searchNumber = ++this.#searchNumber;
+    this.#visited[from] = searchNumber;
     queue[0] = from;
     hops[0] = 0;
     let count = 1;
@@ -257,23 +260,23 @@ class TourSearch {
       }
       for (let e = graph.edgeOffset[node]!; e < graph.edgeOffset[node + 1]!; e++) {
         const target = graph.edgeTarget[e]!;
-        if (this.visited[target] === searchNumber || this.isExhausted[target] === 1) continue;
-        this.visited[target] = searchNumber;
-        this.parentEdge[target] = e;
-        this.parentNode[target] = node;
-        if (this.hasUncoveredEdge(target)) return this.tracePath(from, target);
+        if (this.#visited[target] === searchNumber || this.#isExhausted[target] === 1) continue;
+        this.#visited[target] = searchNumber;
+        this.#parentEdge[target] = e;
+        this.#parentNode[target] = node;
+        if (this.hasUncoveredEdge(target)) return this.#tracePath(from, target);
         if (count > searchNodesMax) return undefined;
         queue[count] = target;
         hops[count++] = hops[i]! + 1;
       }
     }
-    if (isComplete) for (let i = 0; i < count; i++) this.isExhausted[queue[i]!] = 1;
+    if (isComplete) for (let i = 0; i < count; i++) this.#isExhausted[queue[i]!] = 1;
     return undefined;
   }
 
-  private tracePath(from: number, to: number): number[] {
+  #tracePath(from: number, to: number): number[] {
     const edges: number[] = [];
-    for (let at = to; at !== from; at = this.parentNode[at]!) edges.push(this.parentEdge[at]!);
+    for (let at = to; at !== from; at = this.#parentNode[at]!) edges.push(this.#parentEdge[at]!);
     return edges.reverse();
   }
 }

@@ -95,34 +95,38 @@ class DisjunctBuilder {
   readonly name: string;
   /** For each parameter, whether its argument is the same in every state. */
   readonly isConstant: readonly boolean[];
-  private readonly layers: readonly Layer[];
-  private readonly quantifiers: readonly Quantifier[];
-  private readonly args: readonly string[];
+  readonly #layers: readonly Layer[];
+  readonly #quantifiers: readonly Quantifier[];
+  readonly #args: readonly string[];
+  readonly #syntax: SpecSyntax;
+  readonly #text: TextAt;
+  readonly #leaf: Leaf;
 
-  constructor(
-    private readonly syntax: SpecSyntax,
-    private readonly text: TextAt,
-    private readonly leaf: Leaf,
-  ) {
+  constructor(syntax: SpecSyntax, text: TextAt, leaf: Leaf) {
+    this.#syntax = syntax;
+    this.#text = text;
+    this.#leaf = leaf;
     this.name = leafActionName(leaf);
-    this.layers = layersOf(syntax, text, leaf.path);
-    this.quantifiers = this.layers.flatMap((each) =>
+    this.#layers = layersOf(syntax, text, leaf.path);
+    this.#quantifiers = this.#layers.flatMap((each) =>
       each.kind === 'quantifiers' ? each.quantifiers : [],
     );
     const operands = leaf.operator ? syntax.operands(leaf.expression) : [];
     const stateDependentNames = new Set(
-      this.quantifiers.flatMap((each) => (each.isConstant ? [] : each.names)),
+      this.#quantifiers.flatMap((each) => (each.isConstant ? [] : each.names)),
     );
-    this.args = operands.map((each) => text(spanOf(each)));
+    this.#args = operands.map((each) => text(spanOf(each)));
     this.isConstant = operands.map(
       (each, position) =>
         levelOf(each) === 0 &&
-        !wordsOf(this.args[position]!).some((word) => stateDependentNames.has(word)),
+        !wordsOf(this.#args[position]!).some((word) => stateDependentNames.has(word)),
     );
   }
 
   build(next: Definition, index: number, isConstantArg: (position: number) => boolean): Disjunct {
-    const { leaf, quantifiers, args, syntax } = this;
+    const leaf = this.#leaf;
+    const quantifiers = this.#quantifiers;
+    const args = this.#args;
     const location = spanLocation(spanOf(leaf.expression));
     const { operator } = leaf;
     if (operator?.isLocal) {
@@ -134,11 +138,11 @@ class DisjunctBuilder {
       const wholeNext = { params: [], binders: [], args: [], operator: next.name };
       return { action: nextName, ...wholeNext, location };
     }
-    const hasOnlyQuantifiers = this.layers.every(({ kind }) => kind === 'quantifiers');
+    const hasOnlyQuantifiers = this.#layers.every(({ kind }) => kind === 'quantifiers');
     const isCallable = operator !== undefined && !operator.name.includes('!');
     const isDirectCall =
       isCallable && hasOnlyQuantifiers && quantifiers.every((each) => each.isConstant);
-    const params = operator ? syntax.parameters(operator) : [];
+    const params = operator ? this.#syntax.parameters(operator) : [];
     if (isDirectCall && args.every((_, position) => isConstantArg(position))) {
       return { action: this.name, params, binders: quantifiers, args, location };
     }
@@ -148,11 +152,11 @@ class DisjunctBuilder {
     return {
       action:
         this.name ||
-        (isUnnamedTerminating(this.text(spanOf(leaf.expression))) ? terminatingName : nextName),
+        (isUnnamedTerminating(this.#text(spanOf(leaf.expression))) ? terminatingName : nextName),
       params: constantIndexes.map((position) => params[position]!),
       args: constantIndexes.map((position) => args[position]!),
-      binders: this.referencedQuantifiers(constantIndexes),
-      ...this.defineOperator(`BisimStep${index + 1}`, constantIndexes),
+      binders: this.#referencedQuantifiers(constantIndexes),
+      ...this.#defineOperator(`BisimStep${index + 1}`, constantIndexes),
       label: nextName,
       location,
     };
@@ -162,9 +166,9 @@ class DisjunctBuilder {
    * The quantifiers that the arguments at these indexes refer to, directly or through other
    * quantifiers.
    */
-  private referencedQuantifiers(constantIndexes: readonly number[]): readonly Quantifier[] {
-    const words = new Set(constantIndexes.flatMap((position) => wordsOf(this.args[position]!)));
-    return this.quantifiers
+  #referencedQuantifiers(constantIndexes: readonly number[]): readonly Quantifier[] {
+    const words = new Set(constantIndexes.flatMap((position) => wordsOf(this.#args[position]!)));
+    return this.#quantifiers
       .toReversed()
       .filter(({ names, text }) => {
         const isReferenced = names.some((name) => words.has(name));
@@ -178,22 +182,22 @@ class DisjunctBuilder {
    * Defines an operator whose parameters are only the arguments at these indexes. Its body is the
    * disjunct as it occurs in Next, restricted to the steps with those arguments.
    */
-  private defineOperator(
+  #defineOperator(
     operator: string,
     constantIndexes: readonly number[],
   ): Pick<Disjunct, 'operator' | 'definition'> {
     const formal = (position: number): string => `BisimGiven${position + 1}`;
     const formalByBoundName = new Map<string, string>();
     const isSoleBoundName = (name: string): boolean =>
-      this.quantifiers.some(
+      this.#quantifiers.some(
         ({ names: [first, ...otherNames] }) => first === name && otherNames.length === 0,
       );
     const argumentEqualities: string[] = [];
     for (const position of constantIndexes) {
-      const arg = this.args[position]!.trim();
+      const arg = this.#args[position]!.trim();
       if (isSoleBoundName(arg) && !formalByBoundName.has(arg))
         formalByBoundName.set(arg, formal(position));
-      else argumentEqualities.push(`${formal(position)} = (${this.args[position]!})`);
+      else argumentEqualities.push(`${formal(position)} = (${this.#args[position]!})`);
     }
     const formatQuantifier = ({ names, text }: Quantifier): string => {
       const formalName = formalByBoundName.get(names[0] ?? '');
@@ -201,9 +205,9 @@ class DisjunctBuilder {
     };
     const guardedLeaf = [
       ...argumentEqualities,
-      `(${this.text(spanOf(this.leaf.expression))})`,
+      `(${this.#text(spanOf(this.#leaf.expression))})`,
     ].join(' /\\ ');
-    const body = this.layers.reduceRight((inner, layer) => {
+    const body = this.#layers.reduceRight((inner, layer) => {
       if (layer.kind === 'quantifiers')
         return `${layer.quantifiers.map(formatQuantifier).join('')} (${inner})`;
       const { before, after } = layer;

@@ -75,18 +75,18 @@ class HandlerFinder {
   readonly #finder: RouteFinder;
   #callers: ReadonlyMap<Definition, ReadonlySet<Definition>> | undefined;
   #routeCount = 0;
+  readonly #syntax: SpecSyntax;
+  readonly #next: Definition;
 
-  constructor(
-    private readonly syntax: SpecSyntax,
-    private readonly next: Definition,
-    overriddenNames: ReadonlySet<string>,
-  ) {
+  constructor(syntax: SpecSyntax, next: Definition, overriddenNames: ReadonlySet<string>) {
+    this.#syntax = syntax;
+    this.#next = next;
     this.#finder = new RouteFinder(syntax, overriddenNames);
   }
 
   parts(): NextPart[] {
-    const { syntax, next } = this;
-    const body = next.id === inlineNextId ? next.body : bodyInRoot(syntax, next);
+    const next = this.#next;
+    const body = next.id === inlineNextId ? next.body : bodyInRoot(this.#syntax, next);
     const parts = (body ? this.#split({ path: [], expression: body }, next) : []).map((each) => ({
       ...each,
       receives: this.#receives(each.route),
@@ -101,7 +101,7 @@ class HandlerFinder {
     if (++this.#routeCount > routesMax || levelOf(route.expression) !== 2) return whole;
     if (action !== undefined) return this.#splitDispatcher(route, action) ?? whole;
     const inner = this.#finder.children(route).map((each) => this.#split(each, owner));
-    if (!isConjunction(this.syntax.operator(route.expression)))
+    if (!isConjunction(this.#syntax.operator(route.expression)))
       return countActions(inner.flat()) > 0 ? inner.flat() : whole;
     // The other conjuncts apply to each alternative of one that chooses, or else of the only call.
     const choices = inner.filter((each) => countActions(each) > 1);
@@ -129,26 +129,28 @@ class HandlerFinder {
       .flatMap((each) => (each.kind === 'siblings' ? [...each.before, ...each.after] : []))
       .some((each) => levelOf(each) === 2);
     if (action === undefined || !hasOwnChanges) return false;
-    const operands = this.syntax.operands(route.expression);
+    const operands = this.#syntax.operands(route.expression);
     const takesMessage = operands.some((each) => this.#isMessage(each, route));
     if (!takesMessage) return true;
-    this.#callers ??= callersBelow(this.syntax, this.next);
+    this.#callers ??= callersBelow(this.#syntax, this.#next);
     return (this.#callers.get(action)?.size ?? 0) > 1;
   }
 
   #receives(route: Route): boolean {
-    const operands = this.#finder.actionAt(route) ? this.syntax.operands(route.expression) : [];
+    const operands = this.#finder.actionAt(route) ? this.#syntax.operands(route.expression) : [];
     const isUnderPick = route.path.some(
       (layer) =>
         layer.kind === 'exists' &&
-        this.syntax.binders(layer.expression)!.some(({ domain }) => this.#isMessage(domain, route)),
+        this.#syntax
+          .binders(layer.expression)!
+          .some(({ domain }) => this.#isMessage(domain, route)),
     );
     return isUnderPick || operands.some((each) => this.#isMessage(each, route));
   }
 
   /** Whether the value comes from the state, also as in `m \in net /\ OnPing(m)`. */
   #isMessage(operand: XmlElement, route: Route): boolean {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     const finder = this.#finder;
     if (levelOf(operand) > 1 || operand.name === 'OpArgNode') return false;
     if (finder.dependsOnState(operand, route)) return true;
@@ -164,7 +166,7 @@ class HandlerFinder {
 
   /** TLC follows calls and quantifiers over constants, and names the rest after the last call. */
   #groupOf({ route, action, owner }: Alternative): Definition | undefined {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     const isConstant = (each: XmlElement): boolean => levelOf(each) === 0;
     const isFollowed = (layer: RouteLayer): boolean =>
       layer.kind === 'exists'
@@ -174,7 +176,7 @@ class HandlerFinder {
     const stop = route.path.findIndex((layer) => !isFollowed(layer));
     if (stop < 0) return undefined;
     const last = route.path.slice(0, stop + 1).findLast((layer) => layer.kind === 'call');
-    const group = last?.operator ?? this.next;
+    const group = last?.operator ?? this.#next;
     return group === (action ?? owner) ? undefined : group;
   }
 }

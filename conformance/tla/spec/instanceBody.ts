@@ -53,8 +53,10 @@ const formulaForms: Readonly<Record<string, readonly [string, string, string]>> 
 class Rewriter {
   /** The visible operators, keyed by the locations of their substitutions and their body. */
   readonly #visibleOperators = new Map<string, Definition>();
+  readonly #syntax: SpecSyntax;
 
-  constructor(private readonly syntax: SpecSyntax) {
+  constructor(syntax: SpecSyntax) {
+    this.#syntax = syntax;
     for (const each of syntax.visible) {
       const key = keyOf(layersOf(each));
       if (each.kind === 'operator' && !(this.#visibleOperators.has(key) && each.name.includes('!')))
@@ -76,7 +78,7 @@ class Rewriter {
     } catch (error) {
       if (!(error instanceof NotExpressibleError)) throw error;
     }
-    const { syntax } = this;
+    const syntax = this.#syntax;
     const span = spanOf(element);
     const form = formulaForms[syntax.operator(element)?.name ?? ''];
     if (form === undefined) {
@@ -108,9 +110,11 @@ class Rewriter {
     if (name === 'OpApplNode') return this.#rewriteApplication(element, enclosingLayers);
     if (containerElementNames.has(name)) return this.#rewriteChildren(element, enclosingLayers);
     const boundName =
-      name === 'FormalParamNodeRef' ? this.syntax.definition(childText(element, 'UID')) : undefined;
+      name === 'FormalParamNodeRef'
+        ? this.#syntax.definition(childText(element, 'UID'))
+        : undefined;
     // TLA+ has no shadowing, so a bound name must not clash with a name of the root module.
-    if (boundName !== undefined && this.syntax.named(boundName.name))
+    if (boundName !== undefined && this.#syntax.named(boundName.name))
       throw new NotExpressibleError();
     if (['LetInNode', 'OpArgNode', 'SubstInNode', 'LabelNode'].includes(name))
       throw new NotExpressibleError();
@@ -125,7 +129,7 @@ class Rewriter {
   }
 
   #rewriteApplication(element: XmlElement, enclosingLayers: readonly XmlElement[]): XmlElement {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     const operator = syntax.operator(element);
     const span = spanOf(element);
     const copy = this.#rewriteChildren(element, enclosingLayers);
@@ -183,7 +187,7 @@ class Rewriter {
       this.#visibleOperators.get(keyOf([...enclosingLayers, ...layers])) ??
       this.#visibleOperators.get(keyOf(layers));
     if (target === undefined || target.arity !== operator.arity) throw new NotExpressibleError();
-    const call = callOf(target, this.syntax.operands(copy), spanOf(copy));
+    const call = callOf(target, this.#syntax.operands(copy), spanOf(copy));
     // The level of a call depends on its arguments too.
     const children = call.children.map((each) =>
       each.name === 'level' ? (child(copy, 'level') ?? each) : each,

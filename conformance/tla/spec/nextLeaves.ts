@@ -83,19 +83,23 @@ function haveOneCallee(leaves: readonly Leaf[], depth: number): boolean {
 }
 
 class NextSplitter {
-  constructor(
-    private readonly syntax: SpecSyntax,
-    private readonly rules: SplitRules,
-    /**
-     * The binding's actions that the usual split lacks: the handlers in an operator such as `Receive`,
-     * and `Stop == Fill` where `Fill` is an action too.
-     */
-    private readonly missing: ReadonlySet<string>,
-  ) {}
+  readonly #syntax: SpecSyntax;
+  readonly #rules: SplitRules;
+  /**
+   * The binding's actions that the usual split lacks: the handlers in an operator such as `Receive`,
+   * and `Stop == Fill` where `Fill` is an action too.
+   */
+  readonly #missing: ReadonlySet<string>;
+
+  constructor(syntax: SpecSyntax, rules: SplitRules, missing: ReadonlySet<string>) {
+    this.#syntax = syntax;
+    this.#rules = rules;
+    this.#missing = missing;
+  }
 
   /** Splits an expression of the relation itself, where an unnamed disjunct is also a leaf. */
   split(expression: XmlElement, path: readonly LeafContext[]): readonly Leaf[] {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     const operator = syntax.operator(expression);
     if (isOr(operator?.name)) {
       return syntax.operands(expression).flatMap((each) => this.split(each, path));
@@ -104,18 +108,18 @@ class NextSplitter {
       const inner = [...path, { kind: 'exists', expression } as const];
       return syntax.operands(expression).flatMap((each) => this.split(each, inner));
     }
-    if (isAnd(operator?.name)) return this.splitConjunction(expression, path);
+    if (isAnd(operator?.name)) return this.#splitConjunction(expression, path);
     if (operator?.kind !== 'operator') return [{ expression, path }];
-    return this.expandGroup(expression, operator, path) ?? [{ expression, operator, path }];
+    return this.#expandGroup(expression, operator, path) ?? [{ expression, operator, path }];
   }
 
   /**
    * Splits a conjunction such as `(Send \/ Receive) /\ log' = ...`. If exactly one conjunct names
    * actions, the other conjuncts apply to each of those actions.
    */
-  private splitConjunction(expression: XmlElement, path: readonly LeafContext[]): readonly Leaf[] {
-    const conjuncts = this.syntax.operands(expression);
-    const namedConjuncts = conjuncts.filter((each) => this.namesActions(each));
+  #splitConjunction(expression: XmlElement, path: readonly LeafContext[]): readonly Leaf[] {
+    const conjuncts = this.#syntax.operands(expression);
+    const namedConjuncts = conjuncts.filter((each) => this.#namesActions(each));
     const [namedConjunct] = namedConjuncts;
     if (namedConjunct === undefined || namedConjuncts.length > 1) return [{ expression, path }];
     const index = conjuncts.indexOf(namedConjunct);
@@ -128,59 +132,60 @@ class NextSplitter {
   }
 
   /** Whether the expression is a call of an action (level 2), or a disjunction of such calls. */
-  private namesActions(expression: XmlElement): boolean {
-    const operator = this.syntax.operator(expression);
+  #namesActions(expression: XmlElement): boolean {
+    const operator = this.#syntax.operator(expression);
     if (operator?.kind === 'operator') return operator.level === 2;
     const isDisjunctive = isOr(operator?.name) || operator?.name === '$BoundedExists';
     return (
-      isDisjunctive && this.syntax.operands(expression).every((each) => this.namesActions(each))
+      isDisjunctive && this.#syntax.operands(expression).every((each) => this.#namesActions(each))
     );
   }
 
   /** The actions that an operator groups, or undefined if the operator is an action itself. */
-  private expandGroup(
+  #expandGroup(
     application: XmlElement,
     operator: Definition,
     path: readonly LeafContext[],
   ): readonly Leaf[] | undefined {
-    const body = bodyInRoot(this.syntax, operator);
-    const hasUsableBody = body !== undefined && !this.rules.overriddenNames.has(operator.name);
+    const body = bodyInRoot(this.#syntax, operator);
+    const hasUsableBody = body !== undefined && !this.#rules.overriddenNames.has(operator.name);
     const isRecursive = path.some((each) => each.kind === 'call' && each.operator === operator);
-    if (!hasUsableBody || isRecursive || !this.canBindParameters(application, operator, path))
+    if (!hasUsableBody || isRecursive || !this.#canBindParameters(application, operator, path))
       return undefined;
     const call = { kind: 'call', expression: application, operator } as const;
     const inner =
-      this.splitNamed(body, [...path, call]) ??
-      this.splitIntoHandlers(operator, body, [...path, call]);
+      this.#splitNamed(body, [...path, call]) ??
+      this.#splitIntoHandlers(operator, body, [...path, call]);
     if (inner === undefined || inner.length === 0) return undefined;
     const isOneAction =
-      isOneActionInBinding(operator, inner, this.rules) ||
-      (this.missing.has(operator.name.split('!').at(-1)!) && haveOneCallee(inner, path.length + 1));
+      isOneActionInBinding(operator, inner, this.#rules) ||
+      (this.#missing.has(operator.name.split('!').at(-1)!) &&
+        haveOneCallee(inner, path.length + 1));
     return isOneAction ? undefined : inner;
   }
 
   /** Splits an operator that picks a message, if the binding implements its handlers instead. */
-  private splitIntoHandlers(
+  #splitIntoHandlers(
     { name }: Definition,
     body: XmlElement,
     path: readonly LeafContext[],
   ): readonly Leaf[] | undefined {
-    if (this.missing.size === 0 || this.rules.bindingActions.has(name.split('!').at(-1)!))
+    if (this.#missing.size === 0 || this.#rules.bindingActions.has(name.split('!').at(-1)!))
       return undefined;
     const leaves = this.split(body, path);
     const hasBoundHandlers =
       leaves.every(({ operator }) => operator?.level === 2 && !operator.isLocal) &&
-      leaves.some((leaf) => this.missing.has(leafActionName(leaf)));
+      leaves.some((leaf) => this.#missing.has(leafActionName(leaf)));
     if (!hasBoundHandlers) return undefined;
-    this.rejectShadowing(name, body, path);
+    this.#rejectShadowing(name, body, path);
     return leaves;
   }
 
   /** A generated module puts the body inside the quantifiers around the call. */
-  private rejectShadowing(operator: string, body: XmlElement, path: readonly LeafContext[]): void {
-    const outerNames = this.namesBoundIn(path);
+  #rejectShadowing(operator: string, body: XmlElement, path: readonly LeafContext[]): void {
+    const outerNames = this.#namesBoundIn(path);
     for (const each of descendants(body)) {
-      const names = (this.syntax.binders(each) ?? []).flatMap((binder) => binder.names);
+      const names = (this.#syntax.binders(each) ?? []).flatMap((binder) => binder.names);
       const name = names.find((bound) => outerNames.has(bound));
       if (name === undefined) continue;
       throw new SpecError(
@@ -196,31 +201,28 @@ class NextSplitter {
    * Splits an expression that consists only of named actions, quantified over constant sets.
    * Returns undefined for anything else.
    */
-  private splitNamed(
-    expression: XmlElement,
-    path: readonly LeafContext[],
-  ): readonly Leaf[] | undefined {
-    const { syntax } = this;
+  #splitNamed(expression: XmlElement, path: readonly LeafContext[]): readonly Leaf[] | undefined {
+    const syntax = this.#syntax;
     const operator = syntax.operator(expression);
     if (operator?.kind === 'operator') {
       if (operator.level !== 2) return undefined;
       // A generated module cannot call a LOCAL operator.
       const leaf = operator.isLocal ? undefined : [{ expression, operator, path }];
-      return this.expandGroup(expression, operator, path) ?? leaf;
+      return this.#expandGroup(expression, operator, path) ?? leaf;
     }
     const isExists = operator?.name === '$BoundedExists';
     if (!isExists && !isOr(operator?.name)) return undefined;
     if (isExists) {
       const binders = syntax.binders(expression);
       const isConstant = binders?.every(({ domain }) => levelOf(domain) === 0) === true;
-      const boundNames = this.namesBoundIn(path);
+      const boundNames = this.#namesBoundIn(path);
       if (!isConstant || binders.some(({ names }) => names.some((name) => boundNames.has(name))))
         return undefined;
     }
     const inner = isExists ? [...path, { kind: 'exists', expression } as const] : path;
     const found: Leaf[] = [];
     for (const each of syntax.operands(expression)) {
-      const leaves = this.splitNamed(each, inner);
+      const leaves = this.#splitNamed(each, inner);
       if (leaves === undefined) return undefined;
       found.push(...leaves);
     }
@@ -231,26 +233,26 @@ class NextSplitter {
    * Whether the operator's parameters can be bound inside the enclosing quantifiers. TLA+ does not
    * allow shadowing.
    */
-  private canBindParameters(
+  #canBindParameters(
     application: XmlElement,
     operator: Definition,
     path: readonly LeafContext[],
   ): boolean {
-    const boundNames = this.namesBoundIn(path);
-    const operands = this.syntax.operands(application);
-    return this.syntax.parameters(operator).every((name, index) => {
-      const argument = operands[index] && this.syntax.operator(operands[index]);
+    const boundNames = this.#namesBoundIn(path);
+    const operands = this.#syntax.operands(application);
+    return this.#syntax.parameters(operator).every((name, index) => {
+      const argument = operands[index] && this.#syntax.operator(operands[index]);
       const isPassedThrough = argument?.kind === 'parameter' && argument.name === name;
       return isPassedThrough || !boundNames.has(name);
     });
   }
 
-  private namesBoundIn(path: readonly LeafContext[]): ReadonlySet<string> {
+  #namesBoundIn(path: readonly LeafContext[]): ReadonlySet<string> {
     return new Set(
       path.flatMap((each) => {
         if (each.kind === 'exists')
-          return (this.syntax.binders(each.expression) ?? []).flatMap(({ names }) => names);
-        return each.kind === 'call' ? this.syntax.parameters(each.operator) : [];
+          return (this.#syntax.binders(each.expression) ?? []).flatMap(({ names }) => names);
+        return each.kind === 'call' ? this.#syntax.parameters(each.operator) : [];
       }),
     );
   }

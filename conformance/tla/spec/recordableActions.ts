@@ -38,12 +38,10 @@ export class RecordableActions {
   readonly #root: Route;
   readonly #leaves: readonly (readonly [string, Route])[];
   readonly #reachableNames: ReadonlySet<string>;
+  readonly #syntax: SpecSyntax;
 
-  constructor(
-    private readonly syntax: SpecSyntax,
-    spec: SpecBehaviour,
-    source: BehaviourSource,
-  ) {
+  constructor(syntax: SpecSyntax, spec: SpecBehaviour, source: BehaviourSource) {
+    this.#syntax = syntax;
     const { cfg } = source;
     const finder = new RouteFinder(syntax, new Set(cfg.constants.map(({ name }) => name)));
     const next = resolveOverride(syntax, behaviourSpec(syntax, () => '', cfg).next, cfg);
@@ -167,7 +165,7 @@ export class RecordableActions {
   }
 
   #signature(name: string, calls: readonly Route[], constantParams: readonly string[]): Signature {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     const operands = calls.map(({ expression }) => {
       const operator = syntax.operator(expression);
       const names = operator?.kind === 'operator' ? syntax.parameters(operator) : [];

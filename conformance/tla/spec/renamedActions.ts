@@ -72,12 +72,10 @@ interface Renaming {
 class RenamingFinder {
   readonly #callers: ReadonlyMap<Definition, ReadonlySet<Definition>>;
   readonly #dispatchers: ReadonlySet<Definition>;
+  readonly #syntax: SpecSyntax;
 
-  constructor(
-    private readonly syntax: SpecSyntax,
-    next: Definition,
-    cfg: Cfg,
-  ) {
+  constructor(syntax: SpecSyntax, next: Definition, cfg: Cfg) {
+    this.#syntax = syntax;
     this.#callers = callersBelow(syntax, next);
     this.#dispatchers = new Set(splitAtHandlers(syntax, cfg).map(({ owner }) => owner));
   }
@@ -114,7 +112,7 @@ class RenamingFinder {
    * process with one label, or an alias of another module's action.
    */
   #isWrapper(action: Definition, calls: readonly Call[]): boolean {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     const callee = calls[0]!.operator;
     const isPassedOn = (operand: XmlElement): boolean =>
       syntax.operator(operand)?.kind === 'parameter';

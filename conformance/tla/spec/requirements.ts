@@ -54,14 +54,16 @@ class RequirementCollector implements Requirements {
   hasLiveness = false;
   readonly #enclosingOperatorIds = new Set<string>();
   #generatedOperatorCount = 0;
+  readonly #syntax: SpecSyntax;
+  readonly #cfg: Cfg;
 
-  constructor(
-    private readonly syntax: SpecSyntax,
-    private readonly cfg: Cfg,
-  ) {}
+  constructor(syntax: SpecSyntax, cfg: Cfg) {
+    this.#syntax = syntax;
+    this.#cfg = cfg;
+  }
 
   add(origin: Origin, expression: XmlElement): void {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     if (!isTemporal(expression)) {
       this.required.push({ ...origin, kind: 'initial', expression });
       return;
@@ -100,8 +102,8 @@ class RequirementCollector implements Requirements {
    */
   #scopedBody(expression: XmlElement): XmlElement | undefined {
     if (expression.name === 'LetInNode') return child(expression, 'body')?.children[0];
-    const name = this.syntax.operator(expression)?.name;
-    const [first, second] = this.syntax.operands(expression);
+    const name = this.#syntax.operator(expression)?.name;
+    const [first, second] = this.#syntax.operands(expression);
     if (name === '$BoundedForall') return first;
     // Inside an operator, a parameter of constant level may stand for a state predicate.
     return name === '=>' && this.#enclosingOperatorIds.size === 0 && levelOf(first!) === 0
@@ -121,12 +123,12 @@ class RequirementCollector implements Requirements {
    * becomes a generated operator with the same parameters. Returns false if that is not possible.
    */
   #addCall(origin: Origin, call: XmlElement): boolean {
-    const { syntax, cfg } = this;
+    const syntax = this.#syntax;
     const callee = syntax.operator(call);
     const args = syntax.operands(call);
     if (callee?.kind !== 'operator' || args.length === 0 || syntax.named(callee.name) !== callee)
       return false;
-    const operator = resolveOverride(syntax, callee, cfg);
+    const operator = resolveOverride(syntax, callee, this.#cfg);
     const params = syntax.parameters(operator);
     const body = bodyInRoot(syntax, operator);
     const hasValueArguments = args.every((each) => each.name !== 'OpArgNode' && levelOf(each) < 2);
@@ -156,11 +158,11 @@ class RequirementCollector implements Requirements {
   }
 
   #containsBoxedAction(expression: XmlElement, visitedOperatorIds: Set<string>): boolean {
-    const operator = this.syntax.operator(expression);
+    const operator = this.#syntax.operator(expression);
     if (operator?.name === '$SquareAct') return true;
     if (!isTemporal(expression)) return false;
     const inner = [
-      ...this.syntax.operands(expression),
+      ...this.#syntax.operands(expression),
       ...(child(expression, 'body')?.children ?? []),
     ];
     if (operator?.body !== undefined && !visitedOperatorIds.has(operator.id)) {
@@ -171,25 +173,25 @@ class RequirementCollector implements Requirements {
   }
 
   #conjuncts(expression: XmlElement): readonly XmlElement[] | undefined {
-    const { syntax, cfg } = this;
+    const syntax = this.#syntax;
     const operator = syntax.operator(expression);
     if (conjunctionOperators.has(operator?.name ?? '')) return syntax.operands(expression);
     if (operator?.kind !== 'operator' || operator.arity > 0) return undefined;
-    const body = bodyInRoot(syntax, resolveOverride(syntax, operator, cfg));
+    const body = bodyInRoot(syntax, resolveOverride(syntax, operator, this.#cfg));
     return body && [body];
   }
 
   /** True for `[]F` and `<>[]F`, whose negations are `<>~F` and `[]<>~F`. */
   #hasLiveNegation(expression: XmlElement): boolean {
-    const name = this.syntax.operator(expression)?.name;
+    const name = this.#syntax.operator(expression)?.name;
     return name === '<>'
-      ? this.#hasLiveNegation(this.syntax.operands(expression)[0]!)
+      ? this.#hasLiveNegation(this.#syntax.operands(expression)[0]!)
       : name === '[]';
   }
 
   /** True only if the form of the formula shows that no finite run violates it. */
   #isLiveness(expression: XmlElement, visitedOperatorIds: ReadonlySet<string>): boolean {
-    const { syntax, cfg } = this;
+    const syntax = this.#syntax;
     const isLive = (each: XmlElement | undefined): boolean =>
       each !== undefined && this.#isLiveness(each, visitedOperatorIds);
     const operator = syntax.operator(expression);
@@ -197,7 +199,7 @@ class RequirementCollector implements Requirements {
     if (operator === undefined) return isLive(child(expression, 'body')?.children[0]);
     const { id, kind, name } = operator;
     if (kind === 'operator') {
-      const { body } = resolveOverride(syntax, operator, cfg);
+      const { body } = resolveOverride(syntax, operator, this.#cfg);
       return (
         body !== undefined &&
         !visitedOperatorIds.has(id) &&

@@ -9,11 +9,13 @@ import { child, type XmlElement } from './xml.ts';
 
 export class RouteRenderer {
   readonly definitions: string[] = [];
+  readonly #model: { readonly syntax: SpecSyntax; readonly text: TextAt };
+  readonly #prefix: string;
 
-  constructor(
-    private readonly model: { readonly syntax: SpecSyntax; readonly text: TextAt },
-    private readonly prefix: string,
-  ) {}
+  constructor(model: { readonly syntax: SpecSyntax; readonly text: TextAt }, prefix: string) {
+    this.#model = model;
+    this.#prefix = prefix;
+  }
 
   /**
    * Renders the route with `formula` in place of the action's body, and without the conjuncts that
@@ -23,7 +25,7 @@ export class RouteRenderer {
     const actionCallIndex = path.findIndex(
       (each) => each.kind === 'call' && shortName(each.operator) === name,
     );
-    const operator = this.model.syntax.operator(expression);
+    const operator = this.#model.syntax.operator(expression);
     const call =
       operator?.kind === 'operator' ? [{ kind: 'call', expression, operator } as const] : [];
     const layers = actionCallIndex < 0 ? [...path, ...call] : path.slice(0, actionCallIndex + 1);
@@ -40,7 +42,7 @@ export class RouteRenderer {
   }
 
   #operandText(expression: XmlElement): string {
-    const text = this.model.text(spanOf(expression));
+    const text = this.#model.text(spanOf(expression));
     return expression.name === 'OpArgNode' ? text : `(${text})`;
   }
 
@@ -64,7 +66,7 @@ export class RouteRenderer {
         const { line, column } = spanOf(child(layer.expression, 'body')!.children[0]!);
         const opening = { ...spanOf(layer.expression), endLine: line, endColumn: column - 1 };
         // The span of the body excludes its parentheses.
-        return `${this.model.text(opening).replace(/[\s(]+$/, '')}\n ${body}`;
+        return `${this.#model.text(opening).replace(/[\s(]+$/, '')}\n ${body}`;
       }
       case 'call':
         return this.#call(layer, body);
@@ -72,7 +74,7 @@ export class RouteRenderer {
   }
 
   #quantifiers(exists: XmlElement, path: Route['path']): string {
-    const quantifiers = this.model.syntax.binders(exists)!.flatMap(({ names, isTuple, domain }) =>
+    const quantifiers = this.#model.syntax.binders(exists)!.flatMap(({ names, isTuple, domain }) =>
       (isTuple ? [`<<${names.join(', ')}>>`] : names).map((name) => {
         const argumentLayer = path.find(
           (each) =>
@@ -90,8 +92,8 @@ export class RouteRenderer {
   }
 
   #call({ operator, expression }: Extract<RouteLayer, { kind: 'call' }>, body: string): string {
-    const { syntax } = this.model;
-    const definitionName = `${this.prefix}_${this.definitions.length}`;
+    const { syntax } = this.#model;
+    const definitionName = `${this.#prefix}_${this.definitions.length}`;
     const params = operator.params.map((id) => {
       const { name, arity } = syntax.definition(id)!;
       return arity === 0 ? name : `${name}(${Array(arity).fill('_').join(', ')})`;

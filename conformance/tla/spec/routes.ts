@@ -47,18 +47,19 @@ const descend = ({ path }: Route, expression: XmlElement, ...layers: RouteLayer[
 export class RouteFinder {
   readonly #namesByActionId = new Map<string, ReadonlySet<string>>();
   readonly #visibleIds: ReadonlySet<string>;
+  readonly #syntax: SpecSyntax;
+  /** Operators that the cfg overrides, whose bodies therefore do not apply. */
+  readonly #overriddenNames: ReadonlySet<string>;
 
-  constructor(
-    private readonly syntax: SpecSyntax,
-    /** Operators that the cfg overrides, whose bodies therefore do not apply. */
-    private readonly overriddenNames: ReadonlySet<string>,
-  ) {
+  constructor(syntax: SpecSyntax, overriddenNames: ReadonlySet<string>) {
+    this.#syntax = syntax;
+    this.#overriddenNames = overriddenNames;
     this.#visibleIds = new Set(syntax.visible.map(({ id }) => id));
   }
 
   /** The action that the route ends in, if a generated module can call it. */
   actionAt({ expression }: Route): Definition | undefined {
-    const operator = this.syntax.operator(expression);
+    const operator = this.#syntax.operator(expression);
     const isAction = operator?.kind === 'operator' && levelOf(expression) === 2;
     return isAction && !operator.isLocal && this.#visibleIds.has(operator.id)
       ? operator
@@ -72,8 +73,8 @@ export class RouteFinder {
       const body = child(expression, 'body')!.children[0]!;
       return [descend(route, body, { kind: 'let', expression })];
     }
-    const operands = this.syntax.operands(expression);
-    switch (this.syntax.operator(expression)?.name ?? '') {
+    const operands = this.#syntax.operands(expression);
+    switch (this.#syntax.operator(expression)?.name ?? '') {
       case '$DisjList':
       case '\\lor':
         return operands.map((each) => descend(route, each));
@@ -98,7 +99,7 @@ export class RouteFinder {
 
   /** TLC takes the first arm whose condition holds. */
   #routesIntoCaseArms(route: Route, pairs: readonly XmlElement[]): readonly Route[] {
-    const arms = pairs.map((pair) => this.syntax.operands(pair) as [XmlElement, XmlElement]);
+    const arms = pairs.map((pair) => this.#syntax.operands(pair) as [XmlElement, XmlElement]);
     return arms.map(([, value], armIndex) => {
       const conditions = arms
         .slice(0, armIndex + 1)
@@ -113,9 +114,9 @@ export class RouteFinder {
 
   #routesIntoBody(route: Route): readonly Route[] {
     const operator = this.actionAt(route);
-    if (operator === undefined || this.overriddenNames.has(operator.name)) return [];
+    if (operator === undefined || this.#overriddenNames.has(operator.name)) return [];
     if (route.path.some((each) => each.kind === 'call' && each.operator === operator)) return [];
-    const body = bodyInRoot(this.syntax, operator);
+    const body = bodyInRoot(this.#syntax, operator);
     const call = { kind: 'call', expression: route.expression, operator } as const;
     return body === undefined ? [] : [descend(route, body, call)];
   }
@@ -144,7 +145,7 @@ export class RouteFinder {
   effectsOf({ path }: Route): readonly XmlElement[] {
     return path
       .flatMap((each) => (each.kind === 'siblings' ? [...each.before, ...each.after] : []))
-      .filter((each) => levelOf(each) === 2 && this.syntax.operator(each)?.name !== 'UNCHANGED');
+      .filter((each) => levelOf(each) === 2 && this.#syntax.operator(each)?.name !== 'UNCHANGED');
   }
 
   /**
@@ -152,7 +153,7 @@ export class RouteFinder {
    */
   intoQuantifier(route: Route): Route | undefined {
     const { expression } = route;
-    const name = this.syntax.operator(expression)?.name ?? expression.name;
+    const name = this.#syntax.operator(expression)?.name ?? expression.name;
     if (name === '$BoundedExists') return this.children(route)[0];
     if (!['$ConjList', '\\land', 'LetInNode'].includes(name)) return undefined;
     const found = this.children(route).flatMap((each) => this.intoQuantifier(each) ?? []);
@@ -167,7 +168,7 @@ export class RouteFinder {
       .flatMap(({ children }) =>
         children
           .filter(({ name }) => name === 'FormalParamNodeRef')
-          .map((reference) => this.syntax.definition(childText(reference, 'UID'))!)
+          .map((reference) => this.#syntax.definition(childText(reference, 'UID'))!)
           .map(({ id, name }) => ({ id, name, domain: children.at(-1)! })),
       );
   }
@@ -178,7 +179,7 @@ export class RouteFinder {
    */
   dependsOnState(expression: XmlElement, route: Route): boolean {
     const { source } = this.originOf(expression, route);
-    const subexpressions = source === expression ? this.syntax.operands(expression) : [source];
+    const subexpressions = source === expression ? this.#syntax.operands(expression) : [source];
     return (
       levelOf(expression) > 0 || subexpressions.some((each) => this.dependsOnState(each, route))
     );
@@ -188,12 +189,12 @@ export class RouteFinder {
   originOf(operand: XmlElement, { path }: Route): { source: XmlElement; bound?: BoundName } {
     let source = operand;
     for (const layer of path.toReversed()) {
-      const id = this.syntax.operator(source)?.id ?? '';
+      const id = this.#syntax.operator(source)?.id ?? '';
       const bound = this.namesBoundBy(layer).find((each) => each.id === id);
       if (bound !== undefined) return { source: bound.domain, bound };
       if (layer.kind === 'call')
         source =
-          this.syntax.operands(layer.expression)[layer.operator.params.indexOf(id)] ?? source;
+          this.#syntax.operands(layer.expression)[layer.operator.params.indexOf(id)] ?? source;
     }
     return { source };
   }

@@ -62,16 +62,19 @@ const closingTagsOfRepeated: ReadonlyMap<string, string> = new Map(
 
 class RepeatedElements {
   readonly #parsed = new Map<string, XmlElement>();
+  readonly #source: string;
 
-  constructor(private readonly source: string) {}
+  constructor(source: string) {
+    this.#source = source;
+  }
 
   /** Returns the element that starts at this offset and its end, unless it contains another. */
   at(start: number, name: string): { element: XmlElement; end: number } | undefined {
     const closingTag = closingTagsOfRepeated.get(name);
     if (closingTag === undefined) return undefined;
-    const end = this.source.indexOf(closingTag, start) + closingTag.length;
+    const end = this.#source.indexOf(closingTag, start) + closingTag.length;
     if (end < start + closingTag.length) return undefined;
-    const text = this.source.slice(start, end);
+    const text = this.#source.slice(start, end);
     const known = this.#parsed.get(text);
     if (known !== undefined) return { element: known, end };
     if (text.includes(`<${name}`, 1) || text.includes('<!')) return undefined;

@@ -62,22 +62,25 @@ function firstWordToken(word: string): string {
 }
 
 class Lexer {
-  constructor(
-    private readonly text: string,
-    private readonly file: string,
-  ) {}
+  readonly #text: string;
+  readonly #file: string;
+
+  constructor(text: string, file: string) {
+    this.#text = text;
+    this.#file = file;
+  }
 
   *lexemes(): Generator<Lexeme> {
-    const { text } = this;
+    const text = this.#text;
     for (let from = 0; from < text.length;) {
-      const lexeme = this.lexemeAt(from);
+      const lexeme = this.#lexemeAt(from);
       yield lexeme;
       from += lexeme.text.length;
     }
   }
 
-  private lexemeAt(from: number): Lexeme {
-    const { text } = this;
+  #lexemeAt(from: number): Lexeme {
+    const text = this.#text;
     const space = matchAt(whitespacePattern, text, from);
     if (space !== undefined) return { kind: 'blank', text: space, from };
     if (text.startsWith('\\*', from)) {
@@ -87,26 +90,26 @@ class Lexer {
     if (text.startsWith('(*', from)) {
       const end = commentEnd(text, from + 2);
       if (end === undefined)
-        throw this.lexicalError(from, 'an unterminated comment', 'Close it with *).');
+        throw this.#lexicalError(from, 'an unterminated comment', 'Close it with *).');
       return { kind: 'comment', text: text.slice(from, end), from };
     }
-    return { kind: 'token', text: this.tokenAt(from), from };
+    return { kind: 'token', text: this.#tokenAt(from), from };
   }
 
-  private tokenAt(from: number): string {
-    const { text } = this;
+  #tokenAt(from: number): string {
+    const text = this.#text;
     const word = matchAt(wordPattern, text, from);
     if (word !== undefined) return firstWordToken(word);
-    if (text[from] === '"') return this.stringAt(from);
+    if (text[from] === '"') return this.#stringAt(from);
     const found = matchAt(operatorPattern, text, from);
     if (found !== undefined) return found;
-    throw this.lexicalError(from, describeCharacter(text, from));
+    throw this.#lexicalError(from, describeCharacter(text, from));
   }
 
-  private stringAt(from: number): string {
-    const found = matchAt(stringPattern, this.text, from);
+  #stringAt(from: number): string {
+    const found = matchAt(stringPattern, this.#text, from);
     if (found === undefined) {
-      throw this.lexicalError(
+      throw this.#lexicalError(
         from,
         'a string that does not end on its line, or contains a stray ` or \\',
         'Close it with " on the same line, and remove any stray ` or \\.',
@@ -114,13 +117,13 @@ class Lexer {
     }
     for (let index = 0; index < found.length; index += 1) {
       if (!isAcceptedInString(found.charCodeAt(index))) {
-        throw this.lexicalError(from + index, describeCharacter(this.text, from + index));
+        throw this.#lexicalError(from + index, describeCharacter(this.#text, from + index));
       }
     }
     return found;
   }
 
-  private lexicalError(
+  #lexicalError(
     from: number,
     description: string,
     fix = 'Remove it; a cfg contains only names and values separated by whitespace, and TLA+ comments.',
@@ -128,7 +131,7 @@ class Lexer {
     return diagnosedError('cfg-unread', {
       severity: 'error',
       message: `found ${description}, which TLC treats as the end of the file: it would ignore everything after it`,
-      ...excerptAt(this.file, this.text, lineAndColumn(this.text, from)),
+      ...excerptAt(this.#file, this.#text, lineAndColumn(this.#text, from)),
       fix,
     });
   }

@@ -125,14 +125,22 @@ export class EngineSystem implements TransitionSystem {
   #compiled: { readonly program: Program; readonly indexes: ReadonlyMap<Action, number> };
   #footprints: Footprints | undefined;
   readonly #probes = new Map<Action, ActionProbe>();
+  readonly #loadedProgram: ProgramWithSource;
+  readonly #table: ActionTable;
+  readonly #text: TextAt;
+  /** If it is given, an evaluation error has a `diagnostic`. */
+  readonly #context: ModelContext | undefined;
 
   constructor(
-    private readonly loadedProgram: ProgramWithSource,
-    private readonly table: ActionTable,
-    private readonly text: TextAt,
-    /** If it is given, an evaluation error has a `diagnostic`. */
-    private readonly context?: ModelContext,
+    loadedProgram: ProgramWithSource,
+    table: ActionTable,
+    text: TextAt,
+    context?: ModelContext,
   ) {
+    this.#loadedProgram = loadedProgram;
+    this.#table = table;
+    this.#text = text;
+    this.#context = context;
     this.program = loadedProgram.program;
     this.variables = loadedProgram.program.variables;
     this.#compiled = { program: loadedProgram.program, indexes: indexesOf(loadedProgram.actions) };
@@ -196,13 +204,13 @@ export class EngineSystem implements TransitionSystem {
 
   /** True only if no step of the action can change the state. */
   isReadOnly(call: Call): boolean {
-    const index = this.#indexOf(this.table.resolve(call)!);
+    const index = this.#indexOf(this.#table.resolve(call)!);
     return this.#compiled.program.readOnly[index]!;
   }
 
   /** True only if no step of the action can change the variable. */
   leavesUnchanged(call: Call, variable: string): boolean {
-    const index = this.#indexOf(this.table.resolve(call)!);
+    const index = this.#indexOf(this.#table.resolve(call)!);
     const mask = this.#compiled.program.unchanged[index]!;
     return (mask & (2 ** this.variables.indexOf(variable))) !== 0;
   }
@@ -217,8 +225,8 @@ export class EngineSystem implements TransitionSystem {
     exampleCall?: Call,
     onTruncated?: (action: string) => void,
   ): readonly Transition[] {
-    const preferred = exampleCall && this.table.resolve(exampleCall);
-    const actions = this.table
+    const preferred = exampleCall && this.#table.resolve(exampleCall);
+    const actions = this.#table
       .listActions()
       .map((each) => (each.name === preferred?.name ? preferred : each));
     this.#compile(actions);
@@ -251,8 +259,8 @@ export class EngineSystem implements TransitionSystem {
 
   /** Analyses what the actions read and write. The system must come from `load`. */
   footprints(): Footprints {
-    const { syntax, cfg } = this.context!;
-    return (this.#footprints ??= footprintsOf(syntax, cfg, this.loadedProgram.order));
+    const { syntax, cfg } = this.#context!;
+    return (this.#footprints ??= footprintsOf(syntax, cfg, this.#loadedProgram.order));
   }
 
   /** With `next`, explains why the call does not lead to a state with those values. */
@@ -272,7 +280,7 @@ export class EngineSystem implements TransitionSystem {
    * `evaluate`.
    */
   search(call: Call): StepSearch | undefined {
-    const action = this.table.resolve(call);
+    const action = this.#table.resolve(call);
     if (action === undefined) return undefined;
     const index = this.#indexOf(action);
     const filters = action.params.map((param) => call.args.get(param) ?? anyValue);
@@ -296,15 +304,15 @@ export class EngineSystem implements TransitionSystem {
 
   /** The diagnostic is computed on demand, because most callers recover from the error. */
   #diagnosed(error: EvaluationError, program: Program, work: Evaluation): EvaluationError {
-    const { context } = this;
+    const context = this.#context;
     error.diagnose = () => context && diagnoseEvaluation(program, work, context);
     return error;
   }
 
   #probe(call: Call): ActionProbe | undefined {
-    const action = this.table.resolve(call);
+    const action = this.#table.resolve(call);
     if (action !== undefined && !this.#probes.has(action))
-      this.#probes.set(action, new ActionProbe(this.loadedProgram, action, this.text));
+      this.#probes.set(action, new ActionProbe(this.#loadedProgram, action, this.#text));
     return action && this.#probes.get(action);
   }
 
@@ -316,9 +324,9 @@ export class EngineSystem implements TransitionSystem {
   #compile(neededActions: readonly Action[]): void {
     const { indexes } = this.#compiled;
     if (neededActions.every((action) => indexes.has(action))) return;
-    const actions = [...new Set([...indexes.keys(), ...this.table.expected, ...neededActions])];
+    const actions = [...new Set([...indexes.keys(), ...this.#table.expected, ...neededActions])];
     this.#compiled = {
-      program: this.loadedProgram.withActions({ actions }),
+      program: this.#loadedProgram.withActions({ actions }),
       indexes: indexesOf(actions),
     };
   }
@@ -342,7 +350,7 @@ export class EngineSystem implements TransitionSystem {
       if (action === 'Init') throw this.#diagnosed(new EvaluationError(message), program, rerun);
       if (!(error instanceof AssertFailed) || span === undefined)
         throw this.#diagnosed(new ActionError(message), program, rerun);
-      throw new FailedAssertion(message, { action, ...conjunctAt(this.text, span) }, current);
+      throw new FailedAssertion(message, { action, ...conjunctAt(this.#text, span) }, current);
     }
   }
 }

@@ -82,14 +82,23 @@ export class DeepestFailure<C extends Conjunct> implements ProbeListener {
   passedProbes: PassedProbe[] = [];
   #failure: Failure<C> | undefined;
   #isInsideGuard = false;
+  readonly #probes: readonly Probe[];
+  readonly #text: TextAt;
+  readonly #describe: (text: TextAt, probe: Probe) => C;
+  readonly #onDeeper: ((probe: Probe, operands: readonly (() => Value)[]) => void) | undefined;
 
   /** `onDeeper` is called for each failure that is deeper than all before it. */
   constructor(
-    private readonly probes: readonly Probe[],
-    private readonly text: TextAt,
-    private readonly describe: (text: TextAt, probe: Probe) => C,
-    private readonly onDeeper?: (probe: Probe, operands: readonly (() => Value)[]) => void,
-  ) {}
+    probes: readonly Probe[],
+    text: TextAt,
+    describe: (text: TextAt, probe: Probe) => C,
+    onDeeper?: (probe: Probe, operands: readonly (() => Value)[]) => void,
+  ) {
+    this.#probes = probes;
+    this.#text = text;
+    this.#describe = describe;
+    this.#onDeeper = onDeeper;
+  }
 
   get conjuncts(): Failure<C>['conjuncts'] {
     return this.#failure?.conjuncts ?? [];
@@ -120,7 +129,7 @@ export class DeepestFailure<C extends Conjunct> implements ProbeListener {
   }
 
   enter(probeIndex: number, next: () => PartialState): void {
-    const probe = this.probes[probeIndex]!;
+    const probe = this.#probes[probeIndex]!;
     this.passedProbes.push({
       probe,
       next: next(),
@@ -134,13 +143,13 @@ export class DeepestFailure<C extends Conjunct> implements ProbeListener {
 
   fail(probeIndex: number, operands: readonly (() => Value)[], evaluateInner?: () => void): void {
     const depth = this.#depth;
-    const probe = this.probes[probeIndex]!;
+    const probe = this.#probes[probeIndex]!;
     const tied = depth === this.#failedDepth ? this.#failure : undefined;
     if (depth < this.#failedDepth || tied?.probes.includes(probe)) return;
-    const values = probeValues(labelsOf(this.text, probe), operands);
+    const values = probeValues(labelsOf(this.#text, probe), operands);
     const cause = evaluateInner && this.#findInnermostCause(evaluateInner);
-    const conjunct = { ...this.describe(this.text, probe), ...values, ...(cause && { cause }) };
-    if (tied === undefined && !this.#isInsideGuard) this.onDeeper?.(probe, operands);
+    const conjunct = { ...this.#describe(this.#text, probe), ...values, ...(cause && { cause }) };
+    if (tied === undefined && !this.#isInsideGuard) this.#onDeeper?.(probe, operands);
     this.#failure = {
       depth,
       probes: [...(tied?.probes ?? []), probe],
@@ -195,12 +204,12 @@ export class ActionProbe {
   readonly #domains = new Map<string, Value>();
   /** The argument that is at fault in the deepest failure, if any. */
   #argument: Explanation['argument'];
+  readonly #action: Action;
+  readonly #text: TextAt;
 
-  constructor(
-    { withActions }: ProgramWithSource,
-    private readonly action: Action,
-    private readonly text: TextAt,
-  ) {
+  constructor({ withActions }: ProgramWithSource, action: Action, text: TextAt) {
+    this.#action = action;
+    this.#text = text;
     const probes = new Probes();
     this.#program = withActions({ actions: [action], probes });
     this.#listener = new DeepestFailure(
@@ -234,12 +243,12 @@ export class ActionProbe {
     ifEvaluable(() => this.#run(current, call, [], onStep));
     return current.map((_, i) => {
       const assigningProbe = path.find((each) => each.next[i] !== undefined);
-      return assigningProbe && conjunctAt(this.text, assigningProbe.probe.span);
+      return assigningProbe && conjunctAt(this.#text, assigningProbe.probe.span);
     });
   }
 
   #run(current: State, { args }: Call, knownNext: PartialState, onStep: () => void): void {
-    const filters = this.action.params.map((param): ArgumentFilter => {
+    const filters = this.#action.params.map((param): ArgumentFilter => {
       const { accepts, narrow } = args.get(param) ?? anyValue;
       return {
         accepts,

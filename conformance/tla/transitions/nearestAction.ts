@@ -43,8 +43,11 @@ class Tolerance implements ProbeListener {
   /** For each false conjunct on the current path, the number of true ones before it. */
   readonly falseDepths: number[] = [];
   #depth = 0;
+  readonly #falseMax: number;
 
-  constructor(private readonly falseMax: number) {}
+  constructor(falseMax: number) {
+    this.#falseMax = falseMax;
+  }
 
   enter(): void {
     this.#depth += 1;
@@ -55,7 +58,7 @@ class Tolerance implements ProbeListener {
   }
 
   fail(_probe: number, _values: unknown, _searchDefinition: unknown, resume?: () => void): void {
-    if (resume === undefined || this.falseDepths.length === this.falseMax) return;
+    if (resume === undefined || this.falseDepths.length === this.#falseMax) return;
     spend(1);
     this.falseDepths.push(this.#depth);
     // The conjuncts after a false guard may have no value.

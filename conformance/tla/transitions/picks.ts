@@ -205,19 +205,23 @@ type Searches<T> = Readonly<Record<'candidates' | 'guardedCandidates' | 'steps',
 
 export class Picks {
   readonly variables: readonly string[];
+  readonly #searches: ReadonlyMap<string, Searches<Action>>;
+  readonly #system: EngineSystem;
 
   constructor(
     /** The picked names of each action that has any. */
     readonly names: ParameterNames,
-    private readonly searches: ReadonlyMap<string, Searches<Action>>,
-    private readonly system: EngineSystem,
+    searches: ReadonlyMap<string, Searches<Action>>,
+    system: EngineSystem,
   ) {
+    this.#searches = searches;
+    this.#system = system;
     this.variables = system.variables;
   }
 
   /** Every combination that the action's quantifiers range over, possibly with repeats. */
   candidates(action: string, args: readonly Value[], current: State): (readonly Value[])[] {
-    const { system } = this;
+    const system = this.#system;
     const picked: Value[] = [];
     const recorders = this.names[action]!.map((_, i): ArgumentFilter => ({
       ...anyValue,
@@ -238,7 +242,7 @@ export class Picks {
         system.search(call)!(program, current, () => found.push([...picked]));
         return found;
       };
-    const { candidates, guardedCandidates } = this.searches.get(action)!;
+    const { candidates, guardedCandidates } = this.#searches.get(action)!;
     // Without guards, a set that uses `Head(queue)` may be undefined. No time is spent on locating
     // that error.
     return (
@@ -249,7 +253,7 @@ export class Picks {
 
   /** The states to which the action leads, given its constant and then its picked arguments. */
   successors(action: string, args: readonly Value[], current: State): readonly State[] {
-    return this.system.successors(current, exactCall(this.searches.get(action)!.steps, args));
+    return this.#system.successors(current, exactCall(this.#searches.get(action)!.steps, args));
   }
 }
 

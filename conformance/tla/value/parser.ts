@@ -54,18 +54,18 @@ for (let c = 0; c < 256; c++) {
 }
 
 export class ValueParser {
-  private readonly store: ValueStore;
-  private bytes: Uint8Array = new Uint8Array(0);
-  private position = 0;
-  private end = 0;
-  private intervalBudget = 0;
-  private readonly stringIds = new ByteMemo(wordBytesMax);
-  private readonly wordIds = new ByteMemo(wordBytesMax);
-  private readonly fieldNumbers = new ByteMemo(wordBytesMax);
-  private readonly fieldNames: string[] = [];
+  readonly #store: ValueStore;
+  #bytes: Uint8Array = new Uint8Array(0);
+  #position = 0;
+  #end = 0;
+  #intervalBudget = 0;
+  readonly #stringIds = new ByteMemo(wordBytesMax);
+  readonly #wordIds = new ByteMemo(wordBytesMax);
+  readonly #fieldNumbers = new ByteMemo(wordBytesMax);
+  readonly #fieldNames: string[] = [];
 
   constructor(store: ValueStore) {
-    this.store = store;
+    this.#store = store;
   }
 
   /**
@@ -73,209 +73,209 @@ export class ValueParser {
    * returns its ID.
    */
   parse(bytes: Uint8Array, start: number, end: number): number {
-    this.bytes = bytes;
-    this.position = start;
-    this.end = end;
-    this.intervalBudget = intervalSizeMax;
+    this.#bytes = bytes;
+    this.#position = start;
+    this.#end = end;
+    this.#intervalBudget = intervalSizeMax;
     try {
-      const id = this.parseValue(0);
-      this.skipWhitespace();
-      if (this.position !== end) this.fail('syntax', 'unexpected text after the value');
+      const id = this.#parseValue(0);
+      this.#skipWhitespace();
+      if (this.#position !== end) this.#fail('syntax', 'unexpected text after the value');
       return id;
     } finally {
-      this.store.stackTop = 0;
-      this.bytes = new Uint8Array(0);
+      this.#store.stackTop = 0;
+      this.#bytes = new Uint8Array(0);
     }
   }
 
   /** Skips whitespace and returns the next byte without consuming it, or -1 at the end. */
-  private skipWhitespace(): number {
-    while (this.position < this.end) {
-      const c = this.bytes[this.position]!;
+  #skipWhitespace(): number {
+    while (this.#position < this.#end) {
+      const c = this.#bytes[this.#position]!;
       if ((characterClasses[c]! & whitespaceClass) === 0) return c;
-      this.position++;
+      this.#position++;
     }
     return -1;
   }
 
-  private parseValue(depth: number): number {
-    if (depth > depthMax) this.fail('depth', `the value is nested deeper than ${depthMax}`);
-    const c = this.skipWhitespace();
-    if (c === quote) return this.parseString();
+  #parseValue(depth: number): number {
+    if (depth > depthMax) this.#fail('depth', `the value is nested deeper than ${depthMax}`);
+    const c = this.#skipWhitespace();
+    if (c === quote) return this.#parseString();
     if (c === minus || (c >= 0 && (characterClasses[c]! & digitClass) !== 0))
-      return this.parseNumber();
-    if (c === openBracket) return this.parseRecord(depth);
-    if (c === openBrace) return this.parseSet(depth);
-    if (c === lessThan) return this.parseSequence(depth);
-    if (c === openParen) return this.parseFunctionOrParenthesis(depth);
-    if (c >= 0 && (characterClasses[c]! & identifierClass) !== 0) return this.parseWord();
-    return this.fail('syntax', c < 0 ? 'the value ends too early' : 'expected a value');
+      return this.#parseNumber();
+    if (c === openBracket) return this.#parseRecord(depth);
+    if (c === openBrace) return this.#parseSet(depth);
+    if (c === lessThan) return this.#parseSequence(depth);
+    if (c === openParen) return this.#parseFunctionOrParenthesis(depth);
+    if (c >= 0 && (characterClasses[c]! & identifierClass) !== 0) return this.#parseWord();
+    return this.#fail('syntax', c < 0 ? 'the value ends too early' : 'expected a value');
   }
 
   /** Consumes the two bytes if they come next. */
-  private takePair(first: number, second: number): boolean {
-    this.skipWhitespace();
-    if (this.bytes[this.position] !== first || this.bytes[this.position + 1] !== second)
+  #takePair(first: number, second: number): boolean {
+    this.#skipWhitespace();
+    if (this.#bytes[this.#position] !== first || this.#bytes[this.#position + 1] !== second)
       return false;
-    if (this.position + 2 > this.end) return false;
-    this.position += 2;
+    if (this.#position + 2 > this.#end) return false;
+    this.#position += 2;
     return true;
   }
 
-  private take(byte: number): boolean {
-    if (this.skipWhitespace() !== byte) return false;
-    this.position++;
+  #take(byte: number): boolean {
+    if (this.#skipWhitespace() !== byte) return false;
+    this.#position++;
     return true;
   }
 
-  private parseSequence(depth: number): number {
-    const base = this.store.stackTop;
-    if (!this.takePair(lessThan, lessThan)) this.fail('syntax', 'expected <<');
-    if (this.takePair(greaterThan, greaterThan)) return this.store.emptySequence;
-    do this.store.push(this.parseValue(depth + 1));
-    while (this.take(comma));
-    if (!this.takePair(greaterThan, greaterThan)) this.fail('syntax', 'expected , or >>');
-    return this.store.finishSequence(base);
+  #parseSequence(depth: number): number {
+    const base = this.#store.stackTop;
+    if (!this.#takePair(lessThan, lessThan)) this.#fail('syntax', 'expected <<');
+    if (this.#takePair(greaterThan, greaterThan)) return this.#store.emptySequence;
+    do this.#store.push(this.#parseValue(depth + 1));
+    while (this.#take(comma));
+    if (!this.#takePair(greaterThan, greaterThan)) this.#fail('syntax', 'expected , or >>');
+    return this.#store.finishSequence(base);
   }
 
-  private parseSet(depth: number): number {
-    const base = this.store.stackTop;
-    this.position++;
-    if (this.take(closeBrace)) return this.store.finishSet(base);
-    do this.store.push(this.parseValue(depth + 1));
-    while (this.take(comma));
-    if (!this.take(closeBrace)) this.fail('syntax', 'expected , or }');
-    return this.store.finishSet(base);
+  #parseSet(depth: number): number {
+    const base = this.#store.stackTop;
+    this.#position++;
+    if (this.#take(closeBrace)) return this.#store.finishSet(base);
+    do this.#store.push(this.#parseValue(depth + 1));
+    while (this.#take(comma));
+    if (!this.#take(closeBrace)) this.#fail('syntax', 'expected , or }');
+    return this.#store.finishSet(base);
   }
 
-  private parseRecord(depth: number): number {
-    const base = this.store.stackTop;
-    this.position++;
-    let node = this.store.shapes.root;
+  #parseRecord(depth: number): number {
+    const base = this.#store.stackTop;
+    this.#position++;
+    let node = this.#store.shapes.root;
     do {
-      node = node.step(this.parseFieldName());
-      if (!this.takePair(bar, minus) || !this.take(greaterThan))
-        this.fail('syntax', 'expected |->');
-      this.store.push(this.parseValue(depth + 1));
-    } while (this.take(comma));
-    if (!this.take(closeBracket)) this.fail('syntax', 'expected , or ]');
+      node = node.step(this.#parseFieldName());
+      if (!this.#takePair(bar, minus) || !this.#take(greaterThan))
+        this.#fail('syntax', 'expected |->');
+      this.#store.push(this.#parseValue(depth + 1));
+    } while (this.#take(comma));
+    if (!this.#take(closeBracket)) this.#fail('syntax', 'expected , or ]');
     if (node.shape === undefined && ShapeTrie.repeats(node)) {
-      this.fail('duplicate-key', 'a record has the same field twice');
+      this.#fail('duplicate-key', 'a record has the same field twice');
     }
-    return this.store.finishRecord(base, this.store.shapes.shapeOf(node));
+    return this.#store.finishRecord(base, this.#store.shapes.shapeOf(node));
   }
 
-  private parseFunctionOrParenthesis(depth: number): number {
-    const base = this.store.stackTop;
-    this.position++;
-    const first = this.parseValue(depth + 1);
-    if (this.take(closeParen)) return first;
-    this.store.push(first);
+  #parseFunctionOrParenthesis(depth: number): number {
+    const base = this.#store.stackTop;
+    this.#position++;
+    const first = this.#parseValue(depth + 1);
+    if (this.#take(closeParen)) return first;
+    this.#store.push(first);
     for (;;) {
-      if (!this.takePair(colon, greaterThan)) this.fail('syntax', 'expected :>');
-      this.store.push(this.parseValue(depth + 1));
-      if (!this.takePair(atSign, atSign)) break;
-      this.store.push(this.parseValue(depth + 1));
+      if (!this.#takePair(colon, greaterThan)) this.#fail('syntax', 'expected :>');
+      this.#store.push(this.#parseValue(depth + 1));
+      if (!this.#takePair(atSign, atSign)) break;
+      this.#store.push(this.#parseValue(depth + 1));
     }
-    if (!this.take(closeParen)) this.fail('syntax', 'expected @@ or )');
-    return this.store.finishFunction(base);
+    if (!this.#take(closeParen)) this.#fail('syntax', 'expected @@ or )');
+    return this.#store.finishFunction(base);
   }
 
   /**
    * Parses a number, an interval a..b (which TLC prints unevaluated), or a model value such as 1a.
    */
-  private parseNumber(): number {
-    const start = this.position;
-    const low = this.parseInteger();
+  #parseNumber(): number {
+    const start = this.#position;
+    const low = this.#parseInteger();
     if (
-      this.position < this.end &&
-      (characterClasses[this.bytes[this.position]!]! & identifierClass) !== 0
+      this.#position < this.#end &&
+      (characterClasses[this.#bytes[this.#position]!]! & identifierClass) !== 0
     ) {
-      if (this.bytes[start] === minus) this.fail('syntax', 'a letter follows a number');
-      this.position = start;
-      return this.parseWord();
+      if (this.#bytes[start] === minus) this.#fail('syntax', 'a letter follows a number');
+      this.#position = start;
+      return this.#parseWord();
     }
-    if (!this.takePair(dot, dot)) return this.store.integer(low);
-    this.skipWhitespace();
-    const high = this.parseInteger();
+    if (!this.#takePair(dot, dot)) return this.#store.integer(low);
+    this.#skipWhitespace();
+    const high = this.#parseInteger();
     if (
-      this.position < this.end &&
-      (characterClasses[this.bytes[this.position]!]! & identifierClass) !== 0
+      this.#position < this.#end &&
+      (characterClasses[this.#bytes[this.#position]!]! & identifierClass) !== 0
     ) {
-      this.fail('syntax', 'a letter follows a number');
+      this.#fail('syntax', 'a letter follows a number');
     }
-    const base = this.store.stackTop;
+    const base = this.#store.stackTop;
     const size = BigInt(high) - BigInt(low) + 1n;
-    if (size > BigInt(this.intervalBudget)) {
-      this.fail('too-large', `the intervals have more than ${intervalSizeMax} elements`);
+    if (size > BigInt(this.#intervalBudget)) {
+      this.#fail('too-large', `the intervals have more than ${intervalSizeMax} elements`);
     }
-    if (size > 0n) this.intervalBudget -= Number(size);
+    if (size > 0n) this.#intervalBudget -= Number(size);
     for (let i = 0n; i < size; i++)
-      this.store.push(this.store.integer(narrowBigint(BigInt(low) + i)));
-    return this.store.finishSet(base);
+      this.#store.push(this.#store.integer(narrowBigint(BigInt(low) + i)));
+    return this.#store.finishSet(base);
   }
 
-  private parseInteger(): number | bigint {
-    const start = this.position;
-    const isNegative = this.bytes[this.position] === minus;
-    if (isNegative) this.position++;
-    const first = this.position;
+  #parseInteger(): number | bigint {
+    const start = this.#position;
+    const isNegative = this.#bytes[this.#position] === minus;
+    if (isNegative) this.#position++;
+    const first = this.#position;
     let magnitude = 0;
     while (
-      this.position < this.end &&
-      (characterClasses[this.bytes[this.position]!]! & digitClass) !== 0
+      this.#position < this.#end &&
+      (characterClasses[this.#bytes[this.#position]!]! & digitClass) !== 0
     ) {
-      magnitude = magnitude * 10 + this.bytes[this.position]! - digitZero;
-      this.position++;
+      magnitude = magnitude * 10 + this.#bytes[this.#position]! - digitZero;
+      this.#position++;
     }
-    if (this.position === first) this.fail('syntax', 'expected a digit');
-    if (this.position - first <= 15) return isNegative ? 0 - magnitude : magnitude;
-    if (this.position - first > digitsMax) {
-      this.fail('too-large', `an integer has more than ${digitsMax} digits`);
+    if (this.#position === first) this.#fail('syntax', 'expected a digit');
+    if (this.#position - first <= 15) return isNegative ? 0 - magnitude : magnitude;
+    if (this.#position - first > digitsMax) {
+      this.#fail('too-large', `an integer has more than ${digitsMax} digits`);
     }
-    return narrowBigint(BigInt(decoder.decode(this.bytes.subarray(start, this.position))));
+    return narrowBigint(BigInt(decoder.decode(this.#bytes.subarray(start, this.#position))));
   }
 
-  private wordEnd(): number {
-    let position = this.position;
+  #wordEnd(): number {
+    let position = this.#position;
     while (
-      position < this.end &&
-      (characterClasses[this.bytes[position]!]! & identifierClass) !== 0
+      position < this.#end &&
+      (characterClasses[this.#bytes[position]!]! & identifierClass) !== 0
     )
       position++;
     return position;
   }
 
-  private parseFieldName(): string {
-    this.skipWhitespace();
-    const end = this.wordEnd();
-    if (end === this.position) this.fail('syntax', 'expected a field name');
-    const hash = hashBytes(this.bytes, this.position, end);
-    let fieldNumber = this.fieldNumbers.get(this.bytes, this.position, end, hash);
+  #parseFieldName(): string {
+    this.#skipWhitespace();
+    const end = this.#wordEnd();
+    if (end === this.#position) this.#fail('syntax', 'expected a field name');
+    const hash = hashBytes(this.#bytes, this.#position, end);
+    let fieldNumber = this.#fieldNumbers.get(this.#bytes, this.#position, end, hash);
     if (fieldNumber < 0) {
-      fieldNumber = this.fieldNames.length;
-      this.fieldNames.push(decoder.decode(this.bytes.subarray(this.position, end)));
-      this.fieldNumbers.set(this.bytes, this.position, end, hash, fieldNumber);
+      fieldNumber = this.#fieldNames.length;
+      this.#fieldNames.push(decoder.decode(this.#bytes.subarray(this.#position, end)));
+      this.#fieldNumbers.set(this.#bytes, this.#position, end, hash, fieldNumber);
     }
-    this.position = end;
-    return this.fieldNames[fieldNumber]!;
+    this.#position = end;
+    return this.#fieldNames[fieldNumber]!;
   }
 
   /** Parses TRUE, FALSE, BOOLEAN or a model value. */
-  private parseWord(): number {
-    const end = this.wordEnd();
-    const hash = hashBytes(this.bytes, this.position, end);
-    let id = this.wordIds.get(this.bytes, this.position, end, hash);
+  #parseWord(): number {
+    const end = this.#wordEnd();
+    const hash = hashBytes(this.#bytes, this.#position, end);
+    let id = this.#wordIds.get(this.#bytes, this.#position, end, hash);
     if (id < 0) {
-      id = this.internWord(decoder.decode(this.bytes.subarray(this.position, end)));
-      this.wordIds.set(this.bytes, this.position, end, hash, id);
+      id = this.#internWord(decoder.decode(this.#bytes.subarray(this.#position, end)));
+      this.#wordIds.set(this.#bytes, this.#position, end, hash, id);
     }
-    this.position = end;
+    this.#position = end;
     return id;
   }
 
-  private internWord(text: string): number {
-    const store = this.store;
+  #internWord(text: string): number {
+    const store = this.#store;
     if (text === 'TRUE') return store.trueId;
     if (text === 'FALSE') return store.falseId;
     if (text === 'BOOLEAN') {
@@ -285,18 +285,18 @@ export class ValueParser {
       return store.finishSet(base);
     }
     if (['Int', 'Nat', 'Real', 'STRING', 'SUBSET', 'UNION', 'Seq'].includes(text)) {
-      this.fail('infinite-set', `the value contains a set that TLC does not enumerate (${text})`);
+      this.#fail('infinite-set', `the value contains a set that TLC does not enumerate (${text})`);
     }
     return store.model(modelValue(text));
   }
 
-  private parseString(): number {
-    const bytes = this.bytes;
-    const start = this.position + 1;
+  #parseString(): number {
+    const bytes = this.#bytes;
+    const start = this.#position + 1;
     let position = start;
     let hash = hashSeed;
     let hasEscapes = false;
-    while (position < this.end) {
+    while (position < this.#end) {
       const c = bytes[position]!;
       if (c === quote) break;
       hash = Math.imul(hash ^ c, 0x01000193);
@@ -306,38 +306,38 @@ export class ValueParser {
       }
       position++;
     }
-    if (position >= this.end) this.fail('syntax', 'unterminated string');
+    if (position >= this.#end) this.#fail('syntax', 'unterminated string');
     hash = finishHash(hash);
-    let id = this.stringIds.get(bytes, start, position, hash);
+    let id = this.#stringIds.get(bytes, start, position, hash);
     if (id < 0) {
-      const text = this.decode(start, position);
-      id = this.store.string(hasEscapes ? this.unescape(text) : text);
-      this.stringIds.set(bytes, start, position, hash, id);
+      const text = this.#decode(start, position);
+      id = this.#store.string(hasEscapes ? this.#unescape(text) : text);
+      this.#stringIds.set(bytes, start, position, hash, id);
     }
-    this.position = position + 1;
+    this.#position = position + 1;
     return id;
   }
 
-  private decode(start: number, end: number): string {
+  #decode(start: number, end: number): string {
     try {
-      return decoder.decode(this.bytes.subarray(start, end));
+      return decoder.decode(this.#bytes.subarray(start, end));
     } catch {
-      return this.fail('syntax', 'a string is not UTF-8');
+      return this.#fail('syntax', 'a string is not UTF-8');
     }
   }
 
-  private unescape(text: string): string {
+  #unescape(text: string): string {
     return text.replace(/\\(.)/gs, (_, c: string) => {
       const plain = unescaped[c];
-      return plain ?? this.fail('syntax', `unknown escape \\${c} in a string`);
+      return plain ?? this.#fail('syntax', `unknown escape \\${c} in a string`);
     });
   }
 
-  private fail(code: ValueErrorCode, problem: string): never {
-    const near = this.bytes.subarray(Math.max(0, this.position - 20), this.position + 20);
+  #fail(code: ValueErrorCode, problem: string): never {
+    const near = this.#bytes.subarray(Math.max(0, this.#position - 20), this.#position + 20);
     throw new ValueError(
       code,
-      `not a TLA+ value as TLC prints it: ${problem}, at byte ${this.position}, near ${JSON.stringify(new TextDecoder().decode(near))}`,
+      `not a TLA+ value as TLC prints it: ${problem}, at byte ${this.#position}, near ${JSON.stringify(new TextDecoder().decode(near))}`,
       'give the value as TLC prints it: {1, 2}, <<1, "a">>, [k |-> v], (a :> 1 @@ b :> 2)',
     );
   }

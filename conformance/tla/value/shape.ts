@@ -23,9 +23,9 @@ class ShapeNode {
    * Caches the last child that was looked up, because records of one kind nearly always list their
    * fields in the same order.
    */
-  private lastName: string | undefined;
-  private lastChild: ShapeNode | undefined;
-  private readonly children = new Map<string, ShapeNode>();
+  #lastName: string | undefined;
+  #lastChild: ShapeNode | undefined;
+  readonly #children = new Map<string, ShapeNode>();
 
   constructor(name: string, parent: ShapeNode | undefined) {
     this.name = name;
@@ -33,14 +33,14 @@ class ShapeNode {
   }
 
   step(name: string): ShapeNode {
-    if (name === this.lastName) return this.lastChild!;
-    let next = this.children.get(name);
+    if (name === this.#lastName) return this.#lastChild!;
+    let next = this.#children.get(name);
     if (next === undefined) {
       next = new ShapeNode(name, this);
-      this.children.set(name, next);
+      this.#children.set(name, next);
     }
-    this.lastName = name;
-    this.lastChild = next;
+    this.#lastName = name;
+    this.#lastChild = next;
     return next;
   }
 }
@@ -49,7 +49,7 @@ export class ShapeTrie {
   readonly root = new ShapeNode('', undefined);
   /** The shapes with their names in sorted order, indexed by shape ID. */
   readonly shapes: Shape[] = [];
-  private readonly byNames = new Map<string, Shape>();
+  readonly #byNames = new Map<string, Shape>();
 
   /**
    * Returns the shape of the path that ends at `node`. The caller must ensure that no name occurs
@@ -64,10 +64,10 @@ export class ShapeTrie {
     pathNames.forEach(assertWellFormed);
     const names = [...pathNames].sort();
     const key = JSON.stringify(names);
-    let sorted = this.byNames.get(key);
+    let sorted = this.#byNames.get(key);
     if (sorted === undefined) {
       sorted = { id: this.shapes.length, names, key, order: undefined };
-      this.byNames.set(key, sorted);
+      this.#byNames.set(key, sorted);
       this.shapes.push(sorted);
     }
     const order = names.map((name) => pathNames.indexOf(name));

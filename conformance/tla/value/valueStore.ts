@@ -61,19 +61,19 @@ export class ValueStore {
   readonly falseId: number;
   readonly trueId: number;
   readonly emptySequence: number;
-  private hashes: Int32Array = new Int32Array(1024);
+  #hashes: Int32Array = new Int32Array(1024);
   /** An open-addressing hash table of the composite values. A slot holds an ID plus 1, or 0. */
-  private slots: Int32Array = new Int32Array(2048);
-  private readonly smallIntegers: Int32Array = new Int32Array(
-    smallIntegerMax - smallIntegerMin + 1,
-  ).fill(-1);
-  private readonly integers = new Map<number | bigint, number>();
-  private readonly strings = new Map<string, number>();
-  private readonly models = new Map<string, number>();
+  #slots: Int32Array = new Int32Array(2048);
+  readonly #smallIntegers: Int32Array = new Int32Array(smallIntegerMax - smallIntegerMin + 1).fill(
+    -1,
+  );
+  readonly #integers = new Map<number | bigint, number>();
+  readonly #strings = new Map<string, number>();
+  readonly #models = new Map<string, number>();
 
   constructor() {
-    this.falseId = this.append(BOOLEAN, 0, 0, 0, 0, false);
-    this.trueId = this.append(BOOLEAN, 0, 0, 0, 0, true);
+    this.falseId = this.#append(BOOLEAN, 0, 0, 0, 0, false);
+    this.trueId = this.#append(BOOLEAN, 0, 0, 0, 0, true);
     this.emptySequence = this.finishSequence(0);
   }
 
@@ -104,9 +104,9 @@ export class ValueStore {
    */
   integer(value: number | bigint): number {
     if (typeof value === 'number' && value >= smallIntegerMin && value <= smallIntegerMax) {
-      const existing = this.smallIntegers[value - smallIntegerMin]!;
+      const existing = this.#smallIntegers[value - smallIntegerMin]!;
       if (existing >= 0) return existing;
-      return (this.smallIntegers[value - smallIntegerMin] = this.append(
+      return (this.#smallIntegers[value - smallIntegerMin] = this.#append(
         INTEGER,
         0,
         0,
@@ -115,34 +115,34 @@ export class ValueStore {
         value + 0,
       ));
     }
-    const existing = this.integers.get(value);
+    const existing = this.#integers.get(value);
     if (existing !== undefined) return existing;
-    const id = this.append(INTEGER, 0, 0, 0, 0, value);
-    this.integers.set(value, id);
+    const id = this.#append(INTEGER, 0, 0, 0, 0, value);
+    this.#integers.set(value, id);
     return id;
   }
 
   string(value: string): number {
-    const existing = this.strings.get(value);
+    const existing = this.#strings.get(value);
     if (existing !== undefined) return existing;
     assertWellFormed(value);
-    const form = this.strings.size < internalizedMax ? internalized(value) : value;
-    const id = this.append(STRING, 0, 0, 0, 0, form);
-    this.strings.set(form, id);
+    const form = this.#strings.size < internalizedMax ? internalized(value) : value;
+    const id = this.#append(STRING, 0, 0, 0, 0, form);
+    this.#strings.set(form, id);
     return id;
   }
 
   model(value: ModelValue): number {
-    const existing = this.models.get(value.name);
+    const existing = this.#models.get(value.name);
     if (existing !== undefined) return existing;
-    const id = this.append(MODEL, 0, 0, 0, 0, value);
-    this.models.set(value.name, id);
+    const id = this.#append(MODEL, 0, 0, 0, 0, value);
+    this.#models.set(value.name, id);
     return id;
   }
 
   /** Interns the sequence of the parts pushed since `base`. */
   finishSequence(base: number): number {
-    return this.internComposite(SEQUENCE, base, 0);
+    return this.#internComposite(SEQUENCE, base, 0);
   }
 
   /**
@@ -158,7 +158,7 @@ export class ValueStore {
       this.stack.copyWithin(base, base + count, base + 2 * count);
       this.stackTop = base + count;
     }
-    return this.internComposite(RECORD, base, shape.id);
+    return this.#internComposite(RECORD, base, shape.id);
   }
 
   /**
@@ -184,7 +184,7 @@ export class ValueStore {
       if (i === base || stack[i] !== stack[uniqueEnd - 1]) stack[uniqueEnd++] = stack[i]!;
     }
     this.stackTop = uniqueEnd;
-    return this.internComposite(SET, base, 0);
+    return this.#internComposite(SET, base, 0);
   }
 
   /** Interns the function whose (key, value) pairs were pushed since `base`, in any order. */
@@ -204,27 +204,27 @@ export class ValueStore {
     }
     if (pairs.length === 0) return this.emptySequence;
     const kinds = this.kinds;
-    if (pairs.every(([key]) => kinds[key] === STRING)) return this.recordOfPairs(base, pairs);
-    if (pairs.every(([key]) => kinds[key] === INTEGER) && this.isDomainOfSequence(pairs)) {
+    if (pairs.every(([key]) => kinds[key] === STRING)) return this.#recordOfPairs(base, pairs);
+    if (pairs.every(([key]) => kinds[key] === INTEGER) && this.#isDomainOfSequence(pairs)) {
       pairs.sort((a, b) => Number(this.forms[a[0]]) - Number(this.forms[b[0]]));
       for (const [, value] of pairs) this.push(value);
-      return this.internComposite(SEQUENCE, base, 0);
+      return this.#internComposite(SEQUENCE, base, 0);
     }
     for (const [key, value] of pairs) {
       this.push(key);
       this.push(value);
     }
-    return this.internComposite(FUNCTION, base, 0);
+    return this.#internComposite(FUNCTION, base, 0);
   }
 
-  private isDomainOfSequence(pairs: readonly (readonly [number, number])[]): boolean {
+  #isDomainOfSequence(pairs: readonly (readonly [number, number])[]): boolean {
     return pairs.every(([key]) => {
       const position = this.forms[key] as number | bigint;
       return typeof position === 'number' && position >= 1 && position <= pairs.length;
     });
   }
 
-  private recordOfPairs(base: number, pairs: readonly (readonly [number, number])[]): number {
+  #recordOfPairs(base: number, pairs: readonly (readonly [number, number])[]): number {
     let node = this.shapes.root;
     for (const [key, value] of pairs) {
       node = node.step(this.forms[key] as string);
@@ -237,7 +237,7 @@ export class ValueStore {
    * Pops the parts pushed since `base` and returns the ID of their composite value, which is added
    * if it is new.
    */
-  private internComposite(kind: number, base: number, shapeId: number): number {
+  #internComposite(kind: number, base: number, shapeId: number): number {
     const count = this.stackTop - base;
     const stack = this.stack;
     let hash = Math.imul(kind * 31 + shapeId, 0x9e3779b1) ^ count;
@@ -246,17 +246,20 @@ export class ValueStore {
       hash ^= hash >>> 15;
     }
     this.stackTop = base;
-    const mask = this.slots.length - 1;
+    const mask = this.#slots.length - 1;
     let slot = hash & mask;
-    for (let id = this.slots[slot]!; id !== 0; id = this.slots[slot]!) {
-      if (this.hashes[id - 1] === hash && this.equalsStackParts(id - 1, kind, count, shapeId, base))
+    for (let id = this.#slots[slot]!; id !== 0; id = this.#slots[slot]!) {
+      if (
+        this.#hashes[id - 1] === hash &&
+        this.#equalsStackParts(id - 1, kind, count, shapeId, base)
+      )
         return id - 1;
       slot = (slot + 1) & mask;
     }
-    return this.add(kind, base, count, shapeId, hash, slot);
+    return this.#add(kind, base, count, shapeId, hash, slot);
   }
 
-  private equalsStackParts(
+  #equalsStackParts(
     id: number,
     kind: number,
     count: number,
@@ -271,36 +274,29 @@ export class ValueStore {
     return true;
   }
 
-  private add(
-    kind: number,
-    base: number,
-    count: number,
-    shapeId: number,
-    hash: number,
-    slot: number,
-  ) {
+  #add(kind: number, base: number, count: number, shapeId: number, hash: number, slot: number) {
     const start = this.parts.length;
     this.parts.reserve(count);
     this.parts.items.set(this.stack.subarray(base, base + count), start);
     this.parts.length += count;
-    this.slots[slot] = this.size + 1;
-    const id = this.append(kind, start, count, shapeId, hash, undefined);
-    if (this.size * 2 > this.slots.length) this.rehash();
+    this.#slots[slot] = this.size + 1;
+    const id = this.#append(kind, start, count, shapeId, hash, undefined);
+    if (this.size * 2 > this.#slots.length) this.#rehash();
     return id;
   }
 
-  private rehash(): void {
-    this.slots = new Int32Array(this.slots.length * 2);
-    const mask = this.slots.length - 1;
+  #rehash(): void {
+    this.#slots = new Int32Array(this.#slots.length * 2);
+    const mask = this.#slots.length - 1;
     for (let id = 0; id < this.size; id++) {
       if (this.kinds[id]! < SEQUENCE) continue;
-      let slot = this.hashes[id]! & mask;
-      while (this.slots[slot] !== 0) slot = (slot + 1) & mask;
-      this.slots[slot] = id + 1;
+      let slot = this.#hashes[id]! & mask;
+      while (this.#slots[slot] !== 0) slot = (slot + 1) & mask;
+      this.#slots[slot] = id + 1;
     }
   }
 
-  private append(
+  #append(
     kind: number,
     start: number,
     count: number,
@@ -314,11 +310,11 @@ export class ValueStore {
       kinds.set(this.kinds);
       this.kinds = kinds;
       const hashes = new Int32Array(id * 2);
-      hashes.set(this.hashes);
-      this.hashes = hashes;
+      hashes.set(this.#hashes);
+      this.#hashes = hashes;
     }
     this.kinds[id] = kind;
-    this.hashes[id] = hash;
+    this.#hashes[id] = hash;
     this.starts.push(start);
     this.counts.push(count);
     this.extras.push(shapeId);

@@ -47,11 +47,10 @@ async function loadSuite(request: SuiteRequest): Promise<LoadedSuite> {
 export class RemoteSuite implements RunnableSuite {
   readonly outline: SuiteOutline;
   #loaded: LoadedSuite | undefined;
+  readonly #request: SuiteRequest;
 
-  private constructor(
-    private readonly request: SuiteRequest,
-    loaded: LoadedSuite,
-  ) {
+  private constructor(request: SuiteRequest, loaded: LoadedSuite) {
+    this.#request = request;
     this.#loaded = loaded;
     // Any test may have to load the suite again.
     const tests = loaded.outline.tests.map((test) => ({
@@ -75,7 +74,7 @@ export class RemoteSuite implements RunnableSuite {
     // Since the tests were listed, a hook may have pointed the environment at another database.
     if (this.#loaded?.environment !== currentEnvironment()) {
       await this.close();
-      this.#loaded = await loadSuite(this.request);
+      this.#loaded = await loadSuite(this.#request);
     }
     const { own, outline } = this.#loaded;
     if (outline.tests.length !== this.outline.tests.length)

@@ -50,84 +50,85 @@ export interface Observer {
 }
 
 export class GroupMember {
-  private readonly context: NodeContext<Message>;
-  private readonly actions: Protocol;
-  private readonly observer: Observer | undefined;
-  private readonly clients = new Map<string, ClientReply>();
-  private state: State;
-  private applied: number[] = [];
+  readonly #context: NodeContext<Message>;
+  readonly #actions: Protocol;
+  readonly #observer: Observer | undefined;
+  readonly #clients = new Map<string, ClientReply>();
+  #state: State;
+  #applied: number[] = [];
 
   constructor(context: NodeContext<Message>, actions: Protocol, observer?: Observer) {
     const identity = { id: context.name, leaseMs, driftMs: 0 };
-    this.context = context;
-    this.actions = actions;
-    this.observer = observer;
-    this.state = init(identity, first.members.includes(context.name) ? first : undefined);
+    this.#context = context;
+    this.#actions = actions;
+    this.#observer = observer;
+    this.#state = init(identity, first.members.includes(context.name) ? first : undefined);
     if (!context.disk.has('saved')) {
-      this.save();
+      this.#save();
       return;
     }
-    const { promised, logBallot, commands, kept } = this.saved;
+    const { promised, logBallot, commands, kept } = this.#saved;
     const image = { promised, logBallot, log: CommandLog.of(commands) };
     const step = restart({ identity, first, image, kept, nowMs: Date.now() });
-    if (operators.isStorage(step.state)) this.applied = writesIn(commands.slice(0, kept));
-    this.perform(step);
+    if (operators.isStorage(step.state)) this.#applied = writesIn(commands.slice(0, kept));
+    this.#perform(step);
   }
 
   receive(message: Message): void {
-    this.perform(this.stepOn(message));
-    this.commit();
+    this.#perform(this.#stepOn(message));
+    this.#commit();
   }
 
   flush(): boolean {
-    const { state } = this;
-    if (!this.perform(withinEpoch(state, persisted(state, { writes: state.unsynced.length }))))
+    const state = this.#state;
+    if (!this.#perform(withinEpoch(state, persisted(state, { writes: state.unsynced.length }))))
       return false;
-    this.save();
-    this.commit();
+    this.#save();
+    this.#commit();
     return true;
   }
 
   heartbeat(): boolean {
-    const { actions, state } = this;
+    const actions = this.#actions;
+    const state = this.#state;
     // Until the whole epoch has joined a leader, some member may not know of it.
     const isUnsettled =
       state.phase === 'leader'
         ? operators.otherMembers(state).some((member) => state.acked[member] === undefined)
         : state.logBallot.round === 0;
     return [
-      isUnsettled && this.perform(actions.announce(state, { start: 0 })),
-      this.perform(withinEpoch(this.state, resend(this.state))),
-      this.perform(actions.renew(this.state, { nowMs: Date.now() })),
-      this.commit(),
+      isUnsettled && this.#perform(actions.announce(state, { start: 0 })),
+      this.#perform(withinEpoch(this.#state, resend(this.#state))),
+      this.#perform(actions.renew(this.#state, { nowMs: Date.now() })),
+      this.#commit(),
     ].includes(true);
   }
 
   campaign(): boolean {
-    const { state } = this;
-    if (this.leads && operators.hasLease(state, Date.now())) return false;
+    const state = this.#state;
+    if (this.#leads && operators.hasLease(state, Date.now())) return false;
     const ballot = { epoch: state.epoch, round: state.promised.round + 1, replica: state.group.id };
-    return this.perform(this.actions.startElection(state, { ballot }));
+    return this.#perform(this.#actions.startElection(state, { ballot }));
   }
 
   write(value: number, client: ClientReply): boolean {
     const call = String(value);
-    const args = { call, key, value: call, applied: this.latest, deduplicationTable };
-    const step = this.actions.put(this.state, args);
-    if (step !== undefined) this.clients.set(call, client);
-    return this.perform(step);
+    const args = { call, key, value: call, applied: this.#latest, deduplicationTable };
+    const step = this.#actions.put(this.#state, args);
+    if (step !== undefined) this.#clients.set(call, client);
+    return this.#perform(step);
   }
 
   read(client: ClientReply): boolean {
-    const args = { call: 'read', key, applied: this.latest, nowMs: Date.now() };
-    const step = this.actions.strongRead(this.state, args);
-    if (step !== undefined) this.clients.set('read', client);
-    return this.perform(step);
+    const args = { call: 'read', key, applied: this.#latest, nowMs: Date.now() };
+    const step = this.#actions.strongRead(this.#state, args);
+    if (step !== undefined) this.#clients.set('read', client);
+    return this.#perform(step);
   }
 
   /** Replaces a member by a spare. The name of a removed replica is never used again. */
   swap(member: string, spare: string, kind: 'log' | 'storage'): boolean {
-    const { state } = this;
+    const state = this.#state;
     const used = state.log
       .slice(1)
       .flatMap((command) => (command.kind === 'reconfigure' ? command.members : []));
@@ -138,14 +139,16 @@ export class GroupMember {
       each === spare ? kind === 'storage' : state.group.storage.includes(each),
     );
     const args = { epoch: state.epoch, members, storage, nowMs: Date.now(), zoneOf: String };
-    return this.perform(this.actions.reconfigure(state, args));
+    return this.#perform(this.#actions.reconfigure(state, args));
   }
 
   view(): Record<string, unknown> {
-    const { state, saved, applied } = this;
+    const state = this.#state;
+    const saved = this.#saved;
+    const applied = this.#applied;
     const { members, storage } = state.group;
     return {
-      role: this.leads ? 'leader' : state.phase === 'candidate' ? 'candidate' : 'follower',
+      role: this.#leads ? 'leader' : state.phase === 'candidate' ? 'candidate' : 'follower',
       promised: rankOf(state.promised),
       decided: state.log.slice(1, state.commit).map(valueOf),
       applied,
@@ -161,25 +164,26 @@ export class GroupMember {
     };
   }
 
-  private get leads(): boolean {
-    return this.state.phase === 'leader' && operators.hasPromisedOwnBallot(this.state);
+  get #leads(): boolean {
+    return this.#state.phase === 'leader' && operators.hasPromisedOwnBallot(this.#state);
   }
 
-  private get saved(): Saved {
-    return this.context.disk.get('saved') as Saved;
+  get #saved(): Saved {
+    return this.#context.disk.get('saved') as Saved;
   }
 
-  private readonly latest = (): string | null => this.applied.at(-1)?.toString() ?? null;
+  readonly #latest = (): string | null => this.#applied.at(-1)?.toString() ?? null;
 
-  private save(): void {
-    const { promised, logBallot, log } = operators.durable(this.state);
-    const kept = operators.persistableCommit(this.state);
-    this.context.disk.set('saved', { promised, logBallot, commands: log.slice(1), kept });
-    this.observer?.onSaved(kept);
+  #save(): void {
+    const { promised, logBallot, log } = operators.durable(this.#state);
+    const kept = operators.persistableCommit(this.#state);
+    this.#context.disk.set('saved', { promised, logBallot, commands: log.slice(1), kept });
+    this.#observer?.onSaved(kept);
   }
 
-  private stepOn(message: Message): Step | undefined {
-    const { actions, state } = this;
+  #stepOn(message: Message): Step | undefined {
+    const actions = this.#actions;
+    const state = this.#state;
     const nowMs = Date.now();
     if (message.type === 'epoch') return actions.install(state, { message });
     if (message.ballot.epoch < state.epoch) return actions.announce(state, { start: 0 });
@@ -205,26 +209,26 @@ export class GroupMember {
     }
   }
 
-  private commit(): boolean {
+  #commit(): boolean {
     const nowMs = Date.now();
-    const hasCommitted = this.perform(this.actions.commit(this.state, { nowMs }));
-    for (const { call } of this.state.waiting)
-      this.perform(withinEpoch(this.state, reply(this.state, { call, nowMs })));
+    const hasCommitted = this.#perform(this.#actions.commit(this.#state, { nowMs }));
+    for (const { call } of this.#state.waiting)
+      this.#perform(withinEpoch(this.#state, reply(this.#state, { call, nowMs })));
     return hasCommitted;
   }
 
   /** Returns false if the action was disabled. The timer `flush` carries out a `persist`. */
-  private perform(step: Step | undefined): boolean {
+  #perform(step: Step | undefined): boolean {
     if (step === undefined) return false;
-    this.state = step.state;
-    this.observer?.onStep(step);
+    this.#state = step.state;
+    this.#observer?.onStep(step);
     for (const output of step.outputs) {
       if (output.kind === 'send') {
-        for (const to of output.to) this.context.send(to, output.message);
+        for (const to of output.to) this.#context.send(to, output.message);
       } else if (output.kind === 'apply' && operators.isStorage(step.state)) {
-        this.applied = [...this.applied, ...writesIn(output.commands)];
+        this.#applied = [...this.#applied, ...writesIn(output.commands)];
       } else if (output.kind === 'reply' && output.status === 'ok') {
-        this.clients.get(output.call)?.ok(output.value === null ? null : Number(output.value));
+        this.#clients.get(output.call)?.ok(output.value === null ? null : Number(output.value));
       }
     }
     return true;

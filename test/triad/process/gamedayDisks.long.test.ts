@@ -26,7 +26,7 @@ describe('a long game day', () => {
     { timeout: 1_800_000 },
     async ({ skip }) => {
       skip(noDisksReason !== undefined, noDisksReason);
-      const find = 'this.hasSyncWrites = hasSyncWrites;';
+      const find = 'this.#hasSyncWrites = hasSyncWrites;';
       const withoutSync = `${find} if (hasSyncWrites) this.sync = async () => {};`;
       const bug = buildMutant(
         { find, replace: withoutSync },

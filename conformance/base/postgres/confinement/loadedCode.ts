@@ -14,13 +14,16 @@ export class LoadedCode {
   #latest: StoreHost | undefined;
   #mayHaveScratch: boolean | undefined;
   readonly #unguarded = new Set<string>();
+  readonly #searchSources: (() => boolean) | undefined;
 
   /** `searchSources` is called only if its answer matters. It is absent if no import is known. */
-  constructor(private readonly searchSources?: () => boolean) {}
+  constructor(searchSources?: () => boolean) {
+    this.#searchSources = searchSources;
+  }
 
   /** Whether its source files name `scratchDatabase`, which is known before they run. */
   get mayHaveScratch(): boolean {
-    return (this.#mayHaveScratch ??= this.searchSources?.() ?? false);
+    return (this.#mayHaveScratch ??= this.#searchSources?.() ?? false);
   }
 
   get isGuarded(): boolean {

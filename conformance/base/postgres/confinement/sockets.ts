@@ -51,12 +51,14 @@ class WatchedSocket {
   #unfilterReplies: (() => void) | undefined;
   #session: WireSession | undefined;
   #isStopped = false;
+  readonly #socket: Socket;
+  readonly #opening: Opening | undefined;
+  readonly #intercept: Interceptor;
 
-  constructor(
-    private readonly socket: Socket,
-    private readonly opening: Opening | undefined,
-    private readonly intercept: Interceptor,
-  ) {
+  constructor(socket: Socket, opening: Opening | undefined, intercept: Interceptor) {
+    this.#socket = socket;
+    this.#opening = opening;
+    this.#intercept = intercept;
     this.#reader = new ClientMessages(opening === undefined && socket.bytesWritten > 0);
   }
 
@@ -80,9 +82,9 @@ class WatchedSocket {
 
   stop({ refusal }: Stop): void {
     this.#isStopped = true;
-    this.socket.unref();
-    this.socket.on('error', () => undefined);
-    refusal.catch((error: unknown) => this.socket.destroy(error as Error));
+    this.#socket.unref();
+    this.#socket.on('error', () => undefined);
+    refusal.catch((error: unknown) => this.#socket.destroy(error as Error));
   }
 
   /** Stops filtering the replies. */
@@ -92,22 +94,22 @@ class WatchedSocket {
 
   #ask({ type, text }: ClientMessage): Answer {
     if (text === undefined && type !== 'opening' && type !== 'encryption') return undefined;
-    const { socket, opening } = this;
+    const socket = this.#socket;
+    const opening = this.#opening;
     const address = (): Address => {
       const peer: Address = { host: socket.remoteAddress, port: socket.remotePort };
       const { host, port, database } = opening ?? clientAddresses.get(socket) ?? peer;
       return { host, port, database: this.#reader.database ?? database };
     };
     const isOpaque = this.#session?.isLost !== false || type === 'F';
-    return this.intercept({ address, text, socket, site: opening?.site, isOpaque });
+    return this.#intercept({ address, text, socket, site: opening?.site, isOpaque });
   }
 
   #beginSession({ type }: ClientMessage): void {
-    const { socket } = this;
     if (type === 'encryption' || this.#session !== undefined) return;
     const session = new WireSession(type === 'opening' || type === 'p');
     this.#session = session;
-    this.#unfilterReplies = filterReplies(socket, (chunk) => {
+    this.#unfilterReplies = filterReplies(this.#socket, (chunk) => {
       if (this.#isStopped) return Buffer.alloc(0);
       const received = session.receive(chunk);
       if ('refused' in received) {

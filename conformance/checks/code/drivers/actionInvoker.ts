@@ -47,71 +47,75 @@ interface Call<S> {
 }
 
 export class ActionInvoker<S> {
-  private readonly calls: Call<S>[] = [];
-  private readonly labelIndexes = new Map<EdgeLabel, number>();
+  readonly #calls: Call<S>[] = [];
+  readonly #labelIndexes = new Map<EdgeLabel, number>();
   /** The number of calls to the code's actions so far. */
   callCount = 0;
+  readonly #binding: Binding<S>;
+  readonly #model: { parameterNames: ParameterNames; constants: Constants };
 
   constructor(
-    private readonly binding: Binding<S>,
-    private readonly model: { parameterNames: ParameterNames; constants: Constants },
+    binding: Binding<S>,
+    model: { parameterNames: ParameterNames; constants: Constants },
     labels: readonly EdgeLabel[] = [],
   ) {
-    for (const label of labels) this.addCall(label);
+    this.#binding = binding;
+    this.#model = model;
+    for (const label of labels) this.#addCall(label);
   }
 
   /** Returns the label's index, and registers the label when it is first seen. */
   labelIndexOf(label: EdgeLabel): number {
-    let index = this.labelIndexes.get(label);
-    if (index === undefined) this.labelIndexes.set(label, (index = this.addCall(label)));
+    let index = this.#labelIndexes.get(label);
+    if (index === undefined) this.#labelIndexes.set(label, (index = this.#addCall(label)));
     return index;
   }
 
-  private addCall(label: EdgeLabel): number {
-    const ignored = this.binding.ignored?.includes(label.action) === true;
+  #addCall(label: EdgeLabel): number {
+    const ignored = this.#binding.ignored?.includes(label.action) === true;
     return (
-      this.calls.push({
+      this.#calls.push({
         name: label.action,
-        action: ignored ? ignoredAction : boundAction(this.binding, label.action),
-        args: namedArguments(label, this.model.parameterNames[label.action]),
-        choices: entryOf('choices', this.binding.choices, label.action),
+        action: ignored ? ignoredAction : boundAction(this.#binding, label.action),
+        args: namedArguments(label, this.#model.parameterNames[label.action]),
+        choices: entryOf('choices', this.#binding.choices, label.action),
       }) - 1
     );
   }
 
   /** Visits each result of the label's action in `state`. Throws `BindingCallError` if the binding throws. */
   visitResults(state: S, label: number, visitor: ResultVisitor<S>): void {
-    const call = this.calls[label] as Call<S>;
+    const call = this.#calls[label] as Call<S>;
     if (call.choices === undefined) {
-      this.invoke(state, call, undefined, visitor);
+      this.#invoke(state, call, undefined, visitor);
       return;
     }
     let choices: Iterable<unknown>;
     try {
-      choices = call.choices(state, call.args, this.model.constants);
+      choices = call.choices(state, call.args, this.#model.constants);
       if (!Array.isArray(choices) && !(choices instanceof Set))
         choices = [...checkedChoices(call.name, choices)];
     } catch (error) {
       throw error instanceof BindingError ? error : new BindingCallError('choices', error);
     }
-    for (const choice of choices) if (this.invoke(state, call, choice, visitor)) return;
+    for (const choice of choices) if (this.#invoke(state, call, choice, visitor)) return;
   }
 
   /** What clients see in a step of the label. Throws `BindingCallError` if the binding throws. */
   eventsOf(label: number, before: S, after: S, choice: unknown): readonly HistoryEvent[] {
-    const { name, args } = this.calls[label] as Call<S>;
+    const { name, args } = this.#calls[label] as Call<S>;
     try {
-      return eventList(this.binding.history?.(name, args, before, after, choice));
+      return eventList(this.#binding.history?.(name, args, before, after, choice));
     } catch (error) {
       throw new BindingCallError('history', error, choice);
     }
   }
 
-  private invoke(state: S, call: Call<S>, choice: unknown, visitor: ResultVisitor<S>): boolean {
+  #invoke(state: S, call: Call<S>, choice: unknown, visitor: ResultVisitor<S>): boolean {
     this.callCount += 1;
     let result: S | readonly (S | undefined)[] | undefined;
     try {
-      result = call.action(state, call.args, choice, this.model.constants);
+      result = call.action(state, call.args, choice, this.#model.constants);
     } catch (error) {
       throw new BindingCallError('action', error, choice);
     }

@@ -27,19 +27,25 @@ import type { ParameterNames } from '../../../tla/spec/parameterNames.ts';
 import type { PathEdge } from '../../targets/takenSteps.ts';
 
 export class FailureLocator {
+  readonly #parameterNames: ParameterNames;
+  readonly #columns: Int32Array;
+
   /** `columns` holds the indexes of the variables that the code exposes. The others are hidden. */
   constructor(
     readonly graph: StateGraph,
-    private readonly parameterNames: ParameterNames,
-    private readonly columns: Int32Array,
-  ) {}
+    parameterNames: ParameterNames,
+    columns: Int32Array,
+  ) {
+    this.#parameterNames = parameterNames;
+    this.#columns = columns;
+  }
 
   row(node: number): Int32Array {
     return rowOf(this.graph, node);
   }
 
   isSameView(a: Int32Array, b: Int32Array): boolean {
-    return this.columns.every((column) => a[column] === b[column]);
+    return this.#columns.every((column) => a[column] === b[column]);
   }
 
   state(node: number): StateText {
@@ -49,7 +55,7 @@ export class FailureLocator {
   /** Formats the variables that the code exposes, omitting hidden ones. */
   formatView(row: Int32Array): Record<string, string> {
     const { variables, values } = this.graph;
-    const entries = Array.from(this.columns, (i) => [variables[i]!, values.format(row[i]!)]);
+    const entries = Array.from(this.#columns, (i) => [variables[i]!, values.format(row[i]!)]);
     return Object.fromEntries(entries) as Record<string, string>;
   }
 
@@ -57,7 +63,7 @@ export class FailureLocator {
   label(labelOrIndex: number | EdgeLabel): { action: string; args: readonly NamedArgument[] } {
     const label =
       typeof labelOrIndex === 'number' ? this.graph.labels[labelOrIndex]! : labelOrIndex;
-    const names = this.parameterNames[label.action] ?? [];
+    const names = this.#parameterNames[label.action] ?? [];
     const args = argumentTexts(this.graph, label).map((value, i) => ({
       name: names[i] ?? '?',
       value,
@@ -70,7 +76,7 @@ export class FailureLocator {
    * shortest path.
    */
   describeNode(node: number, steps?: readonly PathEdge[]): FailureLocation {
-    const path = steps ?? this.shortestPath(node);
+    const path = steps ?? this.#shortestPath(node);
     const first = path?.[0];
     const initial = first === undefined ? node : edgeSource(this.graph, first.edge);
     return {
@@ -78,7 +84,7 @@ export class FailureLocator {
       state: this.state(node),
       initial: this.state(initial),
       ...(path !== undefined && {
-        path: path.map((pathEdge) => this.describeStep(pathEdge)),
+        path: path.map((pathEdge) => this.#describeStep(pathEdge)),
         failing: { start: initial, edges: path.map(({ edge }) => edge) },
       }),
       enabled: this.enabledCalls([node]),
@@ -99,12 +105,12 @@ export class FailureLocator {
   }
 
   differences(code: Int32Array, model: Int32Array): VariableDifference[] {
-    return rowDifferences({ ...this.graph, columns: this.columns }, code, model);
+    return rowDifferences({ ...this.graph, columns: this.#columns }, code, model);
   }
 
   /** Returns the element of `rows` that differs least from `row`. */
   nearest(row: Int32Array, rows: readonly Int32Array[]): Int32Array | undefined {
-    return rows[nearest({ ...this.graph, columns: this.columns }, row, rows)];
+    return rows[nearest({ ...this.graph, columns: this.#columns }, row, rows)];
   }
 
   /** Formats a choice, which can be any JavaScript value, as TLA+ if possible. */
@@ -117,17 +123,17 @@ export class FailureLocator {
   }
 
   /** Undefined if no initial state leads to the node. */
-  private shortestPath(node: number): PathEdge[] | undefined {
+  #shortestPath(node: number): PathEdge[] | undefined {
     const tree = pathTree(this.graph);
     if (tree.depth[node] === -1) return undefined;
     return Array.from(tree.pathTo(node).edges, (edge) => ({ edge }));
   }
 
-  private describeStep({ edge, choice }: PathEdge): FailureStep {
+  #describeStep({ edge, choice }: PathEdge): FailureStep {
     const label = this.graph.edgeLabel[edge] as number;
     const source = edgeSource(this.graph, edge);
     const target = this.graph.edgeTarget[edge] as number;
-    const hiddenChanges = this.hiddenChanges(this.row(source), this.row(target));
+    const hiddenChanges = this.#hiddenChanges(this.row(source), this.row(target));
     return {
       label: labelText(this.graph, label),
       ...this.label(label),
@@ -138,9 +144,9 @@ export class FailureLocator {
     };
   }
 
-  private hiddenChanges(before: Int32Array, after: Int32Array): readonly PartDifference[] {
+  #hiddenChanges(before: Int32Array, after: Int32Array): readonly PartDifference[] {
     const allColumns = Int32Array.from(this.graph.variables.keys());
-    const columns = allColumns.filter((column) => !this.columns.includes(column));
+    const columns = allColumns.filter((column) => !this.#columns.includes(column));
     return rowDifferences({ ...this.graph, columns }, after, before).flatMap(({ parts }) => parts);
   }
 }

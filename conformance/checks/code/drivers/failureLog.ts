@@ -26,19 +26,22 @@ export class FailureLog {
   onFailure: ((failure: ReplayFailure) => void) | undefined;
   /** Whether `onFailure` also receives the failures that are not retained. */
   reportsAll = false;
-  private readonly countsByKey = new Map<string, FailureCount & { count: number }>();
+  readonly #countsByKey = new Map<string, FailureCount & { count: number }>();
+  readonly #max: number;
 
-  constructor(private readonly max: number) {}
+  constructor(max: number) {
+    this.#max = max;
+  }
 
   /** `report` may be expensive, so it is called only if the failure is retained. */
   add(kind: FailureKind, action: string | undefined, report: () => ReplayFailure): void {
     this.total += 1;
     this.onEach?.(action, report);
     const key = `${kind} ${action ?? ''}`;
-    const entry = this.countsByKey.get(key) ?? { kind, ...(action && { action }), count: 0 };
-    this.countsByKey.set(key, entry);
+    const entry = this.#countsByKey.get(key) ?? { kind, ...(action && { action }), count: 0 };
+    this.#countsByKey.set(key, entry);
     entry.count += 1;
-    if (this.failures.length >= this.max || entry.count > retainedPerActionMax) {
+    if (this.failures.length >= this.#max || entry.count > retainedPerActionMax) {
       if (this.reportsAll) this.onFailure?.(report());
       return;
     }
@@ -47,7 +50,7 @@ export class FailureLog {
   }
 
   counts(): FailureCount[] {
-    return [...this.countsByKey.values()];
+    return [...this.#countsByKey.values()];
   }
 }
 

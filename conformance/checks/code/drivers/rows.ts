@@ -35,26 +35,26 @@ export class RowReader {
   /** The columns of the variables that the view exposes. */
   readonly columns: Int32Array;
   /** The columns of hidden PlusCal control variables. */
-  private readonly controlColumns: readonly number[];
-  private readonly visibleNames: readonly string[];
-  private readonly values: ValueTable;
-  private readonly baseView: (CodeView[string] | undefined)[];
-  private readonly baseRow: Int32Array;
+  readonly #controlColumns: readonly number[];
+  readonly #visibleNames: readonly string[];
+  readonly #values: ValueTable;
+  readonly #baseView: (CodeView[string] | undefined)[];
+  readonly #baseRow: Int32Array;
   /** 1 for each value of `baseView` that is known not to change in place. */
-  private readonly isBaseFrozen: Uint8Array;
+  readonly #isBaseFrozen: Uint8Array;
 
   constructor(values: ValueTable, variables: readonly string[], hidden: readonly string[] = []) {
-    this.values = values;
+    this.#values = values;
     this.variables = variables;
     const visible = [...variables.keys()].filter((i) => !hidden.includes(variables[i] as string));
     this.columns = Int32Array.from(visible);
-    this.controlColumns = controlVariables
+    this.#controlColumns = controlVariables
       .filter((name) => hidden.includes(name))
       .map((name) => variables.indexOf(name));
-    this.visibleNames = visible.map((i) => variables[i] as string);
-    this.baseView = new Array<CodeView[string] | undefined>(visible.length).fill(undefined);
-    this.isBaseFrozen = new Uint8Array(visible.length);
-    this.baseRow = new Int32Array(variables.length).fill(-1);
+    this.#visibleNames = visible.map((i) => variables[i] as string);
+    this.#baseView = new Array<CodeView[string] | undefined>(visible.length).fill(undefined);
+    this.#isBaseFrozen = new Uint8Array(visible.length);
+    this.#baseRow = new Int32Array(variables.length).fill(-1);
   }
 
   /**
@@ -63,13 +63,16 @@ export class RowReader {
    * table's own objects for that row, they need no lookup.
    */
   readBase(view: CodeView, outputRow: Int32Array, states: Int32Array, offset: number): void {
-    const { visibleNames, columns, baseView, baseRow } = this;
+    const { columns } = this;
+    const visibleNames = this.#visibleNames;
+    const baseView = this.#baseView;
+    const baseRow = this.#baseRow;
     for (let i = 0; i < visibleNames.length; i += 1) {
       const column = columns[i]!;
       const expected = states[offset + column]!;
-      baseView[i] = this.values.value(expected);
+      baseView[i] = this.#values.value(expected);
       baseRow[column] = expected;
-      this.isBaseFrozen[i] = 1;
+      this.#isBaseFrozen[i] = 1;
     }
     this.read(view, outputRow);
     this.useBase(view, outputRow);
@@ -77,23 +80,26 @@ export class RowReader {
 
   /** Makes a view that was already read, as `row`, the base for later reads. */
   useBase(view: CodeView, row: Int32Array): void {
-    for (let i = 0; i < this.visibleNames.length; i += 1) {
-      const value = view[this.visibleNames[i] as string];
-      if (value !== this.baseView[i]) this.isBaseFrozen[i] = 0;
-      this.baseView[i] = value;
+    for (let i = 0; i < this.#visibleNames.length; i += 1) {
+      const value = view[this.#visibleNames[i] as string];
+      if (value !== this.#baseView[i]) this.#isBaseFrozen[i] = 0;
+      this.#baseView[i] = value;
       const column = this.columns[i] as number;
-      this.baseRow[column] = row[column] as number;
+      this.#baseRow[column] = row[column] as number;
     }
   }
 
   /** Writes the IDs of the view's variables to `outputRow`, leaving hidden columns unchanged. */
   read(view: CodeView, outputRow: Int32Array): void {
-    const { visibleNames, columns, baseView, baseRow } = this;
+    const { columns } = this;
+    const visibleNames = this.#visibleNames;
+    const baseView = this.#baseView;
+    const baseRow = this.#baseRow;
     for (let i = 0; i < visibleNames.length; i += 1) {
       const name = visibleNames[i] as string;
       const column = columns[i] as number;
       const value = view[name];
-      if (value === baseView[i] && value !== undefined && this.isFrozen(i)) {
+      if (value === baseView[i] && value !== undefined && this.#isFrozen(i)) {
         outputRow[column] = baseRow[column] as number;
         continue;
       }
@@ -103,7 +109,7 @@ export class RowReader {
           `the view has no value for it; check that the state has the field that the view reads, or ${replacementFor(value)}`,
         );
       try {
-        outputRow[column] = this.values.intern(value as TlaValue);
+        outputRow[column] = this.#values.intern(value as TlaValue);
       } catch (error) {
         throw new ViewError(name, error);
       }
@@ -111,8 +117,8 @@ export class RowReader {
   }
 
   /** Sealing a state does not reach an array or a set behind a private field. */
-  private isFrozen(i: number): boolean {
-    return (this.isBaseFrozen[i] ||= Number(isDeeplyFrozen(this.baseView[i]))) === 1;
+  #isFrozen(i: number): boolean {
+    return (this.#isBaseFrozen[i] ||= Number(isDeeplyFrozen(this.#baseView[i]))) === 1;
   }
 
   /**
@@ -121,9 +127,9 @@ export class RowReader {
    * rows in `states`.
    */
   isControlOnly(states: Int32Array, from: number, to: number): boolean {
-    if (this.controlColumns.length === 0 || from === to) return false;
+    if (this.#controlColumns.length === 0 || from === to) return false;
     for (let i = 0; i < this.variables.length; i += 1) {
-      if (states[from + i] !== states[to + i] && !this.controlColumns.includes(i)) return false;
+      if (states[from + i] !== states[to + i] && !this.#controlColumns.includes(i)) return false;
     }
     return true;
   }

@@ -104,12 +104,12 @@ class ShardRun {
   /** By shard, its latest result. */
   readonly #results = new Map<number, ShardResult>();
   #timer: NodeJS.Timeout | undefined;
+  readonly #check: CodeCheck;
+  readonly #jobs: readonly ShardJob[];
 
-  constructor(
-    private readonly check: CodeCheck,
-    private readonly jobs: readonly ShardJob[],
-    hasWorkers: boolean,
-  ) {
+  constructor(check: CodeCheck, jobs: readonly ShardJob[], hasWorkers: boolean) {
+    this.#check = check;
+    this.#jobs = jobs;
     const { signal } = check.graphSettings;
     this.progress = new Progress(check);
     this.#startedAtMs = check.limit.startedAtMs;
@@ -142,31 +142,31 @@ class ShardRun {
   }
 
   get #remainingMs(): number {
-    return Math.max(1, this.#startedAtMs + this.check.limit.ms - sharedNowMs());
+    return Math.max(1, this.#startedAtMs + this.#check.limit.ms - sharedNowMs());
   }
 
   get #stopsAtMs(): number {
-    const { appliesTo, ms } = this.check.limit;
+    const { appliesTo, ms } = this.#check.limit;
     return appliesTo === 'call' ? Infinity : this.#startedAtMs + ms;
   }
 
   release(): void {
     realTimers.clearTimeout(this.#timer);
-    this.check.graphSettings.signal.removeEventListener('abort', this.#requestStop);
+    this.#check.graphSettings.signal.removeEventListener('abort', this.#requestStop);
   }
 
   /** The results of a run that has ended with `problem`, if a shard had found a violation. */
   violationsDespite(problem: string): ShardResult[] | undefined {
     if (![...this.#results.values()].some(hasShardFailed)) return undefined;
     const warning = `after the violation was found: ${problem}`;
-    return this.jobs.map((_, i) => {
+    return this.#jobs.map((_, i) => {
       const result = this.#results.get(i) ?? shardResult([]);
       return { ...result, warnings: [...result.warnings, warning] };
     });
   }
 
   async runInThisThread(): Promise<ShardResult[]> {
-    const { path, isSupervised, keepsOpen, binding: preloaded, limit } = this.check;
+    const { path, isSupervised, keepsOpen, binding: preloaded, limit } = this.#check;
     const loaded = preloaded ?? (await loadAnyBinding(path!, cacheFolder('transpiled')));
     const run = async (binding: CodeBinding, restart?: Restart): Promise<ShardResult[]> => {
       const runAll = (): Promise<ShardResult[]> => this.#runSequentially(binding, restart);
@@ -191,7 +191,7 @@ class ShardRun {
   async #runSequentially(binding: CodeBinding, restart?: Restart): Promise<ShardResult[]> {
     const { runShard } = await import('../shard/runShard.ts');
     const { signal } = this.#stopRequest;
-    const { appliesTo, ms } = this.check.limit;
+    const { appliesTo, ms } = this.#check.limit;
     const beginPart = (): void => {
       const isDue = sharedNowMs() - this.#startedAtMs > restartShare * ms;
       if (appliesTo !== 'part' || !isDue || signal.aborted) return;
@@ -202,7 +202,7 @@ class ShardRun {
     };
     const deadline = { atMs: this.#stopsAtMs, beginPart };
     const results: ShardResult[] = [];
-    for (const [i, job] of this.jobs.entries()) {
+    for (const [i, job] of this.#jobs.entries()) {
       const onInterim = (interim: ShardResult): void => void this.#results.set(i, interim);
       const onProgress: OnProgress = (...progress) => this.progress.update(i, ...progress);
       const compared = await runShard(job, binding, { signal, deadline, onProgress, onInterim });
@@ -226,7 +226,7 @@ class ShardRun {
     };
     if (stopRequested.aborted) terminateAfterGrace();
     stopRequested.addEventListener('abort', terminateAfterGrace, { once: true });
-    const target = packTarget(this.jobs[0]!.target);
+    const target = packTarget(this.#jobs[0]!.target);
     const runOne = async (job: ShardJob, i: number): Promise<ShardResult> => {
       const onMessage = (message: ShardMessage): void => {
         if ('activities' in message) this.#activitiesByUnfinishedShard.set(i, message.activities);
@@ -236,7 +236,7 @@ class ShardRun {
       };
       const shard = {
         job: { ...job, target },
-        path: this.check.path!,
+        path: this.#check.path!,
         transpiled: cacheFolder('transpiled'),
         stopsAtMs: this.#stopsAtMs,
         activityCounters: this.#activityCounters[i]!,
@@ -252,7 +252,7 @@ class ShardRun {
       return result;
     };
     try {
-      return await Promise.all(this.jobs.map(runOne));
+      return await Promise.all(this.#jobs.map(runOne));
     } catch (error) {
       if (!terminate.signal.aborted) throw error;
       const activities = new Set(
@@ -261,7 +261,7 @@ class ShardRun {
         ),
       );
       const activity = [...activities].join('; ');
-      return this.#stoppedResults(blockedReason(this.check.limit.ms, activity), activity);
+      return this.#stoppedResults(blockedReason(this.#check.limit.ms, activity), activity);
     } finally {
       await pool.close();
     }
@@ -270,7 +270,7 @@ class ShardRun {
   #stoppedResults(blockedMessage: string, activity?: string): ShardResult[] {
     const blocked =
       activity === undefined ? '' : ` while the code was blocking its thread (${activity})`;
-    const reason = this.check.graphSettings.signal.aborted
+    const reason = this.#check.graphSettings.signal.aborted
       ? `interrupted${blocked}`
       : blockedMessage;
     return (

@@ -66,7 +66,7 @@ export class ScheduledCall {
   readonly storeChoices: StoreChoice[] = [];
   /** What its store calls do to the data, as far as their store says. */
   readonly accesses: Set<StoreCall['access']> = new Set();
-  private readonly counts = new Map<string, number>();
+  readonly #counts = new Map<string, number>();
 
   /** `name` is the label, with a number if another open call has the same. */
   constructor(
@@ -121,12 +121,12 @@ export class ScheduledCall {
 
   /** Counts an event of this call, and returns how often it has occurred. */
   count(event: string): number {
-    this.counts.set(event, this.countOf(event) + 1);
+    this.#counts.set(event, this.countOf(event) + 1);
     return this.countOf(event);
   }
 
   countOf(event: string): number {
-    return this.counts.get(event) ?? 0;
+    return this.#counts.get(event) ?? 0;
   }
 }
 
@@ -196,13 +196,15 @@ export class CallControl implements Controller {
   current: ScheduledCall | undefined;
   /** The call that has asked to advance time since the event loop last ran to its end. */
   advancing: ScheduledCall | undefined;
-  private onProgress: (() => void) | undefined;
+  #onProgress: (() => void) | undefined;
   timeLimitMs = -Infinity;
   /** From now on each call runs alone. */
   isSequential = false;
-  private readonly storeCalls = new Map<StoreCall, PauseDescription>();
-  private readonly callers = new Map<StoreCall, ScheduledCall>();
-  private pauses = 0;
+  readonly #storeCalls = new Map<StoreCall, PauseDescription>();
+  readonly #callers = new Map<StoreCall, ScheduledCall>();
+  #pauses = 0;
+  readonly #onReturn: (call: ScheduledCall) => void;
+  readonly #onUnpaused: (call: ScheduledCall, held: HeldPause) => void;
 
   /**
    * `wantsCallSites` also makes it record arguments. `onReturn` is called as each call returns,
@@ -210,9 +212,12 @@ export class CallControl implements Controller {
    */
   constructor(
     readonly wantsCallSites: boolean,
-    private readonly onReturn: (call: ScheduledCall) => void,
-    private readonly onUnpaused: (call: ScheduledCall, held: HeldPause) => void,
-  ) {}
+    onReturn: (call: ScheduledCall) => void,
+    onUnpaused: (call: ScheduledCall, held: HeldPause) => void,
+  ) {
+    this.#onReturn = onReturn;
+    this.#onUnpaused = onUnpaused;
+  }
 
   get isCallWaiting(): boolean {
     return this.calls.some(({ isWaiting }) => isWaiting);
@@ -237,8 +242,8 @@ export class CallControl implements Controller {
         'storeCall' in pause ? pause.storeCall : [],
       );
       call.unawaitedMethod = storeCall?.method;
-      this.onReturn(call);
-      this.reportProgress();
+      this.#onReturn(call);
+      this.#reportProgress();
     });
   }
 
@@ -253,7 +258,7 @@ export class CallControl implements Controller {
    */
   runningCall({ within = [] }: Partial<StoreCall> = {}): ScheduledCall | undefined {
     // A store with a queue runs the callback of one call in the context of another.
-    const owners = within.map((each) => this.callers.get(each));
+    const owners = within.map((each) => this.#callers.get(each));
     const context = currentCall.getStore();
     const origin = owners.find((each) => each === context) ?? owners[0] ?? context;
     if (origin === unscheduled) return undefined;
@@ -278,11 +283,11 @@ export class CallControl implements Controller {
         if (error === undefined) resolve();
         else reject(error);
       };
-      const held = { pause, resume, sequence: (this.pauses += 1), ...this.describe(call, pause) };
+      const held = { pause, resume, sequence: (this.#pauses += 1), ...this.#describe(call, pause) };
       call.held.push(held);
       call.hasPaused = true;
       call.hasOwnPause ||= currentCall.getStore() === call;
-      this.reportProgress();
+      this.#reportProgress();
     });
   }
 
@@ -292,17 +297,17 @@ export class CallControl implements Controller {
     if (isLazy) return void (call.unpausedMethod = storeCall.method);
     const pause = { kind: 'before', storeCall } as const;
     call.runningStoreCalls += 1;
-    const description = this.describe(call, pause);
-    this.onUnpaused(call, { pause, resume: () => undefined, sequence: 0, ...description });
+    const description = this.#describe(call, pause);
+    this.#onUnpaused(call, { pause, resume: () => undefined, sequence: 0, ...description });
   }
 
   noteBlocked(storeCall: StoreCall, holders: readonly StoreCall[]): void {
     for (const held of this.calls.flatMap((call) => call.held))
       if (held.pause.kind === 'commit' && holders.includes(held.pause.storeCall))
         held.isAwaited = true;
-    const details = this.storeCalls.get(storeCall)?.details;
+    const details = this.#storeCalls.get(storeCall)?.details;
     if (details === undefined) return;
-    const names = holders.map((holder) => this.callers.get(holder)?.name ?? 'another connection');
+    const names = holders.map((holder) => this.#callers.get(holder)?.name ?? 'another connection');
     details.waitsFor ??= [...new Set(names)].join(' and ');
   }
 
@@ -312,30 +317,30 @@ export class CallControl implements Controller {
       const end = (hasProgressed: boolean): void => {
         realTimers.clearTimeout(timer);
         signal?.removeEventListener('abort', giveUp);
-        this.onProgress = undefined;
+        this.#onProgress = undefined;
         resolve(hasProgressed);
       };
       const giveUp = (): void => end(false);
       const timer = realTimers.setTimeout(giveUp, ms);
       signal?.addEventListener('abort', giveUp);
-      this.onProgress = () => end(true);
+      this.#onProgress = () => end(true);
     });
   }
 
-  private reportProgress(): void {
+  #reportProgress(): void {
     // Time passes for a sleeping call only until something happens.
     this.timeLimitMs = -Infinity;
-    this.onProgress?.();
+    this.#onProgress?.();
   }
 
-  private describe(call: ScheduledCall, pause: Pause): PauseDescription {
+  #describe(call: ScheduledCall, pause: Pause): PauseDescription {
     if (!('storeCall' in pause)) {
       const text = pause.kind === 'message' ? `message ${pause.route}` : 'pause';
       return { place: `${text}#${call.count(text)}`, statement: '', ordinal: 0, details: { text } };
     }
     const { storeCall } = pause;
     const { method, args, result, within } = storeCall;
-    const before = this.storeCalls.get(storeCall);
+    const before = this.#storeCalls.get(storeCall);
     if (pause.kind === 'commit' && before !== undefined)
       return { ...before, place: before.place.replace('before', 'commit') };
     if (pause.kind === 'after' && before !== undefined) {
@@ -364,8 +369,8 @@ export class CallControl implements Controller {
         text: `${method}(${this.wantsCallSites ? unpackQuery(args).map(formatValue).join(', ') : '…'})`,
       },
     };
-    this.storeCalls.set(storeCall, description);
-    this.callers.set(storeCall, call);
+    this.#storeCalls.set(storeCall, description);
+    this.#callers.set(storeCall, call);
     call.accesses.add(storeCall.access);
     return description;
   }

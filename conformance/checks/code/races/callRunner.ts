@@ -44,55 +44,63 @@ export class CallRunner<S> {
   moves = 0;
   /** A call returned although virtual time could not help it, so it waited for something real. */
   hasSeenRealIo = false;
-  private episode!: Episode<S>;
-  private readonly control: CallControl;
+  #episode!: Episode<S>;
+  readonly #control: CallControl;
   /** The calls that have begun since the event loop last ran to its end. */
-  private unsettled: ScheduledCall[] = [];
+  #unsettled: ScheduledCall[] = [];
   /** Those of them that had already returned when the latest began, and overlap it all the same. */
-  private returnedEarly: ScheduledCall[] = [];
-  private episodeStartedAt = 0;
+  #returnedEarly: ScheduledCall[] = [];
+  #episodeStartedAt = 0;
+  readonly #policy: SchedulePolicy<S>;
+  readonly #patienceMs: number;
 
   /** `patienceMs` is the real time to wait for a call that must return. */
   constructor(
     readonly session: Session<S>,
-    private readonly policy: SchedulePolicy<S>,
-    private readonly patienceMs: number,
+    policy: SchedulePolicy<S>,
+    patienceMs: number,
     isDetailed: boolean,
   ) {
+    this.#policy = policy;
+    this.#patienceMs = patienceMs;
     this.runtime = session.instance.runtime;
-    this.control = new CallControl(
+    this.#control = new CallControl(
       isDetailed,
       (call) => {
         this.events.push({ call, type: 'return' });
-        this.copyResult(call);
+        this.#copyResult(call);
       },
       (call, held) => this.events.push({ call, type: 'resume', held }),
     );
-    if (this.runtime !== undefined) this.runtime.controller = this.control;
+    if (this.runtime !== undefined) this.runtime.controller = this.#control;
   }
 
   /** The call that the latest move advanced. */
   get current(): ScheduledCall | undefined {
-    return this.control.current;
+    return this.#control.current;
   }
 
   /** The calls that may still do something. */
   get open(): ScheduledCall[] {
-    return this.episode.calls.filter(
+    return this.#episode.calls.filter(
       (call) =>
         call.fault !== 'crash' &&
-        (call.isRunning || call.held.length > 0 || this.unsettled.includes(call)),
+        (call.isRunning || call.held.length > 0 || this.#unsettled.includes(call)),
     );
   }
 
   /** Spares the stores the steps that matter only if calls overlap. */
   endPreemptions(): void {
-    this.control.isSequential = true;
+    this.#control.isSequential = true;
   }
 
   startEpisode(episode: Episode<S>): void {
-    for (const call of this.control.calls) call.closedAt = Math.min(call.closedAt, this.moves);
-    [this.episode, this.control.calls, this.control.current] = [episode, episode.calls, undefined];
+    for (const call of this.#control.calls) call.closedAt = Math.min(call.closedAt, this.moves);
+    [this.#episode, this.#control.calls, this.#control.current] = [
+      episode,
+      episode.calls,
+      undefined,
+    ];
   }
 
   /** Runs the synchronous part of an action, and nothing else. */
@@ -100,23 +108,23 @@ export class CallRunner<S> {
     const { session, open } = this;
     let name = text;
     for (let n = 2; open.some((call) => call.name === name); n += 1) name = `${text} #${n}`;
-    const call = new ScheduledCall(name, label, choice, (this.moves += 1), this.episode);
-    if (open.length === 0) this.episodeStartedAt = performance.now();
+    const call = new ScheduledCall(name, label, choice, (this.moves += 1), this.#episode);
+    if (open.length === 0) this.#episodeStartedAt = performance.now();
     call.beganAtMs = this.runtime?.clock.now ?? 0;
-    this.episode.calls.push(call);
-    this.returnedEarly = this.unsettled.filter(({ isRunning }) => !isRunning);
-    this.unsettled.push(call);
+    this.#episode.calls.push(call);
+    this.#returnedEarly = this.#unsettled.filter(({ isRunning }) => !isRunning);
+    this.#unsettled.push(call);
     this.events.push({ call, type: 'begin' });
     this.phase = 'begun';
     const bound = session.driver.call(label);
-    this.control.begin(call, (onEnded) => session.instance.begin(bound, choice, onEnded));
-    this.copyResult(call);
+    this.#control.begin(call, (onEnded) => session.instance.begin(bound, choice, onEnded));
+    this.#copyResult(call);
     return call;
   }
 
   /** The code may return an object that later calls change. */
-  private copyResult({ open }: ScheduledCall): void {
-    if (open?.result !== undefined && this.policy.comparesResults(this.runtime))
+  #copyResult({ open }: ScheduledCall): void {
+    if (open?.result !== undefined && this.#policy.comparesResults(this.runtime))
       open.snapshot = snapshot(open.value);
   }
 
@@ -131,15 +139,15 @@ export class CallRunner<S> {
     const { clock } = this.runtime!;
     const event: RunEvent = { call, type, ...('held' in move && { held: move.held }) };
     const startMs = clock.now;
-    [this.control.current, call.lastRanAt] = [call, (this.moves += 1)];
+    [this.#control.current, call.lastRanAt] = [call, (this.moves += 1)];
     this.events.push(event);
-    this.apply(move);
+    this.#apply(move);
     await this.settle();
     if (type === 'sleep') call.sleptMs += clock.now - startMs;
     event.text = `${clock.now - startMs} ms`;
   }
 
-  private apply(move: MoveOfCall): void {
+  #apply(move: MoveOfCall): void {
     const { call } = move;
     switch (move.type) {
       case 'resume':
@@ -154,7 +162,7 @@ export class CallRunner<S> {
         return this.runtime!.crash();
       case 'sleep':
         call.count('sleep');
-        this.control.timeLimitMs = move.limitMs;
+        this.#control.timeLimitMs = move.limitMs;
         return;
       case 'timeout':
       case 'timer':
@@ -167,18 +175,18 @@ export class CallRunner<S> {
 
   /** Runs the event loop until every call has returned, paused, fallen asleep or blocked. */
   async settle(): Promise<void> {
-    [this.phase, this.unsettled] = ['settled', []];
+    [this.phase, this.#unsettled] = ['settled', []];
     try {
       do await this.session.instance.settle();
-      while (await this.awaitRealIo());
+      while (await this.#awaitRealIo());
     } catch (error) {
       throw error instanceof NoAnswer ? this.hangError() : error;
     }
-    for (const call of this.returnedEarly.splice(0))
+    for (const call of this.#returnedEarly.splice(0))
       if (call.held.length === 0) this.events.push({ call, type: 'callbacks' });
-    this.control.timeLimitMs = -Infinity;
-    this.control.advancing = undefined;
-    this.closeEndedCalls();
+    this.#control.timeLimitMs = -Infinity;
+    this.#control.advancing = undefined;
+    this.#closeEndedCalls();
   }
 
   /**
@@ -186,12 +194,12 @@ export class CallRunner<S> {
    * the episode if it awaited nothing, if time is real, or while work outlives any call, since that
    * may be a batch with its effect.
    */
-  private closeEndedCalls(): void {
-    const { calls } = this.episode;
+  #closeEndedCalls(): void {
+    const { calls } = this.#episode;
     const hasDetachedWork = calls.some(({ result, held }) => result && held.length > 0);
     for (const call of calls) {
       if (call.closedAt < Infinity || call.isRunning) continue;
-      const hasEnded = this.policy.strict
+      const hasEnded = this.#policy.strict
         ? call.held.length === 0
         : this.runtime !== undefined && !hasDetachedWork && !call.open!.immediate;
       if (hasEnded || call.fault === 'crash') call.closedAt = this.moves;
@@ -199,8 +207,9 @@ export class CallRunner<S> {
   }
 
   /** Waits in real time for calls that virtual time cannot help. Returns whether one progressed. */
-  private async awaitRealIo(): Promise<boolean> {
-    const { episode, runtime } = this;
+  async #awaitRealIo(): Promise<boolean> {
+    const { runtime } = this;
+    const episode = this.#episode;
     const waiting = episode.calls.filter((call) => call.isWaiting);
     if (waiting.length === 0) return false;
     const isExternal = runtime?.awaitsExternalStore === true;
@@ -211,22 +220,22 @@ export class CallRunner<S> {
       // The I/O of a callback that runs as one step has a gap of its own.
       const hasGap = runtime?.hasExternalStore && Boolean(runtime.storeUse?.unscheduled.size);
       const unwrapped = waiting.filter((call) => !hasGap || call.runningStoreCalls === 0);
-      if (!(await this.awaitProgress(this.patienceMs))) throw this.hangError();
+      if (!(await this.#awaitProgress(this.#patienceMs))) throw this.hangError();
       this.hasSeenRealIo ||= !isExternal;
       for (const call of unwrapped) call.awaitedRealIo ||= !isExternal;
       return true;
     }
     const awaited = waiting.filter((call) => !call.isBlocked && call !== next?.owner);
-    if (!this.policy.usesRealIo || awaited.length === 0 || episode.isPlain) return false;
-    const elapsedMs = performance.now() - this.episodeStartedAt;
-    if (await this.awaitProgress(blockedAfterMs + blockedAfterFactor * elapsedMs)) return true;
+    if (!this.#policy.usesRealIo || awaited.length === 0 || episode.isPlain) return false;
+    const elapsedMs = performance.now() - this.#episodeStartedAt;
+    if (await this.#awaitProgress(blockedAfterMs + blockedAfterFactor * elapsedMs)) return true;
     for (const call of awaited) call.isBlocked = true;
     return false;
   }
 
-  private async awaitProgress(ms: number): Promise<boolean> {
+  async #awaitProgress(ms: number): Promise<boolean> {
     const { driver } = this.session;
-    const hasProgressed = await this.control.awaitProgress(ms, driver.options.signal);
+    const hasProgressed = await this.#control.awaitProgress(ms, driver.options.signal);
     if (driver.isStopped) throw new RunEnded('the run has ended');
     return hasProgressed;
   }
@@ -244,10 +253,11 @@ export class CallRunner<S> {
    * which it may do on a lock that an unfinished call holds.
    */
   ask<T>(question: () => T | PromiseLike<T>): T | Promise<T | undefined> {
-    const { runtime, control } = this;
+    const { runtime } = this;
+    const control = this.#control;
     if (runtime === undefined) return question() as T | Promise<T>;
     // With no call in progress, time may pass for the question as it does in a tour.
-    const isIdle = this.episode.calls.every(({ result, held }) => result && held.length === 0);
+    const isIdle = this.#episode.calls.every(({ result, held }) => result && held.length === 0);
     if (isIdle) runtime.controller = undefined;
     const restore = (): void => void (runtime.controller = control);
     const answer = control.runUnscheduled(question);
@@ -261,7 +271,7 @@ export class CallRunner<S> {
     const giveUp = async (): Promise<undefined> => {
       // `observe` itself first waits for the runtime to settle.
       for (let i = 0; i < 2; i += 1) await runtime.settle().then(nextTurn);
-      if (this.policy.usesRealIo && !isAnswered)
+      if (this.#policy.usesRealIo && !isAnswered)
         await new Promise((resolve) => (timer = realTimers.setTimeout(resolve, blockedAfterMs)));
     };
     return Promise.race([answer, giveUp()]).finally(() => {

@@ -70,41 +70,47 @@ export class DeeperRaces<S> {
   readonly withinTarget: Set<DeeperTask> = new Set();
   /** The states that are too deep to visit. A counter has no last state. */
   readonly beyondReach: RacePath[] = [];
-  private readonly dependencies: Dependencies<S>;
-  private readonly runner: RaceRunner<S>;
-  private readonly known = new Set<string>();
-  private readonly pathByState = new Map<string, RacePath>();
+  readonly #dependencies: Dependencies<S>;
+  readonly #runner: RaceRunner<S>;
+  readonly #known = new Set<string>();
+  readonly #pathByState = new Map<string, RacePath>();
   /** For each call, where it does the most. A call that is refused at once shares nothing. */
-  private readonly busiest = new Map<number, { path: RacePath; requests: number }>();
+  readonly #busiest = new Map<number, { path: RacePath; requests: number }>();
   /** The schedules whose third calls have been listed, and how many calls were then related. */
-  private readonly extended = new Map<RaceOutcome, { pair: Pair; relatedCount: number }>();
-  private knownEdges = -1;
+  readonly #extended = new Map<RaceOutcome, { pair: Pair; relatedCount: number }>();
+  #knownEdges = -1;
+  readonly #context: SearchContext<S>;
+  readonly #shortRaces: ShortRaces<S>;
+  /** With several shards: whether this one runs a pair. */
+  readonly #owns: (pair: string) => boolean;
 
   constructor(
-    private readonly context: SearchContext<S>,
-    private readonly shortRaces: ShortRaces<S>,
-    /** With several shards: whether this one runs a pair. */
-    private readonly owns: (pair: string) => boolean,
+    context: SearchContext<S>,
+    shortRaces: ShortRaces<S>,
+    owns: (pair: string) => boolean,
   ) {
-    this.dependencies = shortRaces.dependencies;
-    this.runner = shortRaces.runner;
+    this.#context = context;
+    this.#shortRaces = shortRaces;
+    this.#owns = owns;
+    this.#dependencies = shortRaces.dependencies;
+    this.#runner = shortRaces.runner;
   }
 
   /** Adds the states of the short races, and all states again if a dependency has been learned. */
   refresh(): void {
-    if (this.knownEdges !== this.dependencies.edges.size) {
-      this.knownEdges = this.dependencies.edges.size;
-      const paths = [...this.pathByState.values()];
-      this.pathByState.clear();
-      for (const node of this.context.policy.rules.starts) this.addState([node]);
-      for (const path of paths) this.enqueue({ ...this.visitOf(path), likenesses: [] });
-      for (const [outcome, { pair, relatedCount }] of this.extended) {
-        if (relatedCount === this.relatedTo(pair.first).length) continue;
-        this.extended.delete(outcome);
-        this.addExtensions(pair, outcome, 'triples');
+    if (this.#knownEdges !== this.#dependencies.edges.size) {
+      this.#knownEdges = this.#dependencies.edges.size;
+      const paths = [...this.#pathByState.values()];
+      this.#pathByState.clear();
+      for (const node of this.#context.policy.rules.starts) this.#addState([node]);
+      for (const path of paths) this.#enqueue({ ...this.#visitOf(path), likenesses: [] });
+      for (const [outcome, { pair, relatedCount }] of this.#extended) {
+        if (relatedCount === this.#relatedTo(pair.first).length) continue;
+        this.#extended.delete(outcome);
+        this.#addExtensions(pair, outcome, 'triples');
       }
     }
-    for (const path of this.shortRaces.newlyVisited.splice(0)) this.addState(path);
+    for (const path of this.#shortRaces.newlyVisited.splice(0)) this.#addState(path);
   }
 
   finish(task: DeeperTask, calls: number): void {
@@ -112,44 +118,48 @@ export class DeeperRaces<S> {
     this.queue.finish(task, calls);
   }
 
-  private enqueue(task: DeeperTask): void {
+  #enqueue(task: DeeperTask): void {
     const { claim, path } = task;
     this.queue.add(task);
     if ((claim === 'pairs' || claim === 'triples') && path.length - 1 <= targetDepths[claim])
       this.withinTarget.add(task);
   }
 
-  private isNew(...parts: unknown[]): boolean {
-    return addIfNew(this.known, parts.join('|'));
+  #isNew(...parts: unknown[]): boolean {
+    return addIfNew(this.#known, parts.join('|'));
   }
 
-  private actionOf(label: number): string {
-    return this.context.policy.actionOf(label);
+  #actionOf(label: number): string {
+    return this.#context.policy.actionOf(label);
   }
 
-  private relatedTo(label: number): number[] {
-    return this.context.policy.labels.filter((each) => this.dependencies.areRelated(label, each));
+  #relatedTo(label: number): number[] {
+    return this.#context.policy.labels.filter((each) => this.#dependencies.areRelated(label, each));
   }
 
-  private actionsOf(a: number, b: number): string {
-    return [this.actionOf(a), this.actionOf(b), this.context.lister.sharedArguments(a, b)].join();
+  #actionsOf(a: number, b: number): string {
+    return [
+      this.#actionOf(a),
+      this.#actionOf(b),
+      this.#context.lister.sharedArguments(a, b),
+    ].join();
   }
 
-  private add({ path, first, second }: RaceOfCalls, task: RaceTask): void {
+  #add({ path, first, second }: RaceOfCalls, task: RaceTask): void {
     const calls = [first, second, ...(task.furtherCalls ?? [])];
     const rank = task.rank + ranks.callOnPath * (path.length - 1);
     // Extensions far outnumber the pairs, and must not use up their turns.
     const account = task.claim === 'none' ? 'triples' : task.claim;
-    this.enqueue({ ...task, path, calls, rank, owner: `${this.actionOf(first)} ${account}` });
+    this.#enqueue({ ...task, path, calls, rank, owner: `${this.#actionOf(first)} ${account}` });
   }
 
-  private addState(path: RacePath): void {
-    if (this.isNew('state', path)) this.enqueue(this.visitOf(path));
+  #addState(path: RacePath): void {
+    if (this.#isNew('state', path)) this.#enqueue(this.#visitOf(path));
   }
 
   /** Repeating few actions approaches a limit, whereas mixing many mostly multiplies the states. */
-  private visitOf(path: RacePath): DeeperTask {
-    const actions = path.slice(1).map((label) => this.actionOf(label));
+  #visitOf(path: RacePath): DeeperTask {
+    const actions = path.slice(1).map((label) => this.#actionOf(label));
     const owner = actions.at(-1) ?? '';
     const isMixed = new Set(actions).size > 1;
     return {
@@ -162,16 +172,17 @@ export class DeeperRaces<S> {
         [`state ${actions.toSorted().join()}`, 1.5],
         [`state after ${owner} ${isMixed}`, isMixed ? 1.5 : 0],
       ],
-      run: () => this.visit(path),
+      run: () => this.#visit(path),
     };
   }
 
-  private async visit(path: RacePath): Promise<boolean> {
-    const { dependencies, shortRaces } = this;
-    const { policy } = this.context;
+  async #visit(path: RacePath): Promise<boolean> {
+    const dependencies = this.#dependencies;
+    const shortRaces = this.#shortRaces;
+    const { policy } = this.#context;
     const key = await shortRaces.keyOf(path);
-    if (path.length >= (this.pathByState.get(key)?.length ?? Infinity)) return true;
-    this.pathByState.set(key, path);
+    if (path.length >= (this.#pathByState.get(key)?.length ?? Infinity)) return true;
+    this.#pathByState.set(key, path);
     const steps = await shortRaces.stepsAt(path);
     // A state that only waits lead to belongs to every group, as the initial state does.
     const calls = path.slice(1);
@@ -179,51 +190,51 @@ export class DeeperRaces<S> {
     const group = isInGroup ? dependencies.groupOf(calls) : policy.labels;
     for (const a of group) {
       const step = steps.get(a)!;
-      if (shortRaces.changesState(a, step)) this.addSuccessor([...path, a]);
-      for (const b of this.relatedTo(a)) {
-        this.addPair(path, a, b, [step, steps.get(b)!]);
-        this.addPair(path, b, a, [steps.get(b)!, step]);
+      if (shortRaces.changesState(a, step)) this.#addSuccessor([...path, a]);
+      for (const b of this.#relatedTo(a)) {
+        this.#addPair(path, a, b, [step, steps.get(b)!]);
+        this.#addPair(path, b, a, [steps.get(b)!, step]);
       }
-      if (this.isNew('result', a, step.kind, step.results.at(-1)))
-        this.addUnrelated(path, a, steps);
+      if (this.#isNew('result', a, step.kind, step.results.at(-1)))
+        this.#addUnrelated(path, a, steps);
     }
     return true;
   }
 
-  private addSuccessor(path: RacePath): void {
-    if (path.length <= depthMax) this.addState(path);
+  #addSuccessor(path: RacePath): void {
+    if (path.length <= depthMax) this.#addState(path);
     else this.beyondReach.push(path);
   }
 
-  private mayRace({ first, second }: RaceOfCalls): boolean {
-    const { policy } = this.context;
+  #mayRace({ first, second }: RaceOfCalls): boolean {
+    const { policy } = this.#context;
     const mayOverlap = policy.mayOverlap(first) && policy.mayOverlap(second);
-    return mayOverlap && policy.traitsOf(first).pauses === true && this.owns(`${first} ${second}`);
+    return mayOverlap && policy.traitsOf(first).pauses === true && this.#owns(`${first} ${second}`);
   }
 
   /** Running the two orders is cheaper than the race, and shows how soon that is due. */
-  private addPair(path: RacePath, first: number, second: number, alone: Pair['alone']): void {
+  #addPair(path: RacePath, first: number, second: number, alone: Pair['alone']): void {
     const race = { path, first, second };
-    if (!this.mayRace(race) || !this.isNew('pair', raceKey(race))) return;
-    const actions = this.actionsOf(first, second);
-    const idle = [first, second].filter((label, i) => this.dependencies.isIdle(label, alone[i]!));
-    this.add(race, {
+    if (!this.#mayRace(race) || !this.#isNew('pair', raceKey(race))) return;
+    const actions = this.#actionsOf(first, second);
+    const idle = [first, second].filter((label, i) => this.#dependencies.isIdle(label, alone[i]!));
+    this.#add(race, {
       claim: 'pairs',
       rank: idle.length === 2 ? 2 * ranks.idleCall : idle.length,
       likenesses: [
         [`orders ${actions} ${alone.map(({ kind }) => kind).join()} ${path.length}`, 1.5],
-        [`orders ${actions}`, this.actionOf(first) === this.actionOf(second) ? 0.3 : 1],
+        [`orders ${actions}`, this.#actionOf(first) === this.#actionOf(second) ? 0.3 : 1],
         [`orders ${first} ${second} ${alone.map(({ results }) => results).join()}`, 4],
       ],
       run: async () => {
-        this.addRace(await this.pairOf(race, alone));
+        this.#addRace(await this.#pairOf(race, alone));
         return true;
       },
     });
   }
 
-  private async pairOf(race: RaceOfCalls, alone: Pair['alone']): Promise<Pair> {
-    const { dependencies } = this;
+  async #pairOf(race: RaceOfCalls, alone: Pair['alone']): Promise<Pair> {
+    const dependencies = this.#dependencies;
     const { path, first, second } = race;
     const calls = [first, second];
     const after = async (own: 0 | 1): Promise<RaceStep> =>
@@ -231,35 +242,36 @@ export class DeeperRaces<S> {
         ? dependencies.step([...path, calls[1 - own]!], calls[own]!)
         : alone[own];
     const afterOther = [await after(0), await after(1)] as const;
-    const actions = this.actionsOf(first, second);
+    const actions = this.#actionsOf(first, second);
     const kind = [actions, ...[...alone, ...afterOther].map((step) => step.kind)].join();
     const splitsRetry = dependencies.affects(second, first);
     return { ...race, splitsRetry, alone, afterOther, actions, kind };
   }
 
-  private idleRankOf({ first, second, alone, afterOther }: Pair): number {
+  #idleRankOf({ first, second, alone, afterOther }: Pair): number {
     const idle = [first, second].filter((label, i) =>
-      this.dependencies.isIdle(label, alone[i]!, afterOther[i]!),
+      this.#dependencies.isIdle(label, alone[i]!, afterOther[i]!),
     );
     return idle.length * ranks.idleCall;
   }
 
-  private addRace(pair: Pair): void {
+  #addRace(pair: Pair): void {
     const { alone, afterOther, kind } = pair;
     const effect = alone.map((step, i) => differenceOf(step, afterOther[i]!)).join();
-    this.add(pair, {
+    this.#add(pair, {
       claim: 'pairs',
-      rank: this.idleRankOf(pair),
+      rank: this.#idleRankOf(pair),
       likenesses: [
         [`pair ${kind} ${effect}`, 3],
         [`pair ${pair.actions}`, 0.5],
       ],
-      run: () => this.runPair(pair, 'triples'),
+      run: () => this.#runPair(pair, 'triples'),
     });
   }
 
-  private addUnrelated(path: RacePath, a: number, steps: ReadonlyMap<number, RaceStep>): void {
-    const { dependencies, busiest } = this;
+  #addUnrelated(path: RacePath, a: number, steps: ReadonlyMap<number, RaceStep>): void {
+    const dependencies = this.#dependencies;
+    const busiest = this.#busiest;
     const step = steps.get(a)!;
     const requests = step.requests.length;
     const known = busiest.get(a);
@@ -272,20 +284,20 @@ export class DeeperRaces<S> {
       const setUp = busiest.get(b)?.path.slice(1) ?? [];
       for (const start of [[...path, ...setUp.filter((label) => !path.includes(label, 1))], path]) {
         const isSetUp = start.length > path.length || setUp.length === 0;
-        this.addUnrelatedPair({ path: start, first: a, second: b }, step, isSetUp);
-        this.addUnrelatedPair({ path: start, first: b, second: a }, step, isSetUp);
+        this.#addUnrelatedPair({ path: start, first: a, second: b }, step, isSetUp);
+        this.#addUnrelatedPair({ path: start, first: b, second: a }, step, isSetUp);
       }
     }
   }
 
-  private addUnrelatedPair(race: RaceOfCalls, cause: RaceStep, isSetUp: boolean): void {
-    const { dependencies } = this;
+  #addUnrelatedPair(race: RaceOfCalls, cause: RaceStep, isSetUp: boolean): void {
+    const dependencies = this.#dependencies;
     const { path, first, second } = race;
-    if (!this.mayRace(race) || !this.isNew('unrelated', raceKey(race))) return;
-    const actions = [this.actionOf(first), this.actionOf(second)];
-    const isOneStep = this.busiest.get(first)?.requests === 1;
+    if (!this.#mayRace(race) || !this.#isNew('unrelated', raceKey(race))) return;
+    const actions = [this.#actionOf(first), this.#actionOf(second)];
+    const isOneStep = this.#busiest.get(first)?.requests === 1;
     const rank = (actions[0] === actions[1] ? 0 : ranks.unrelatedActions) + Number(isOneStep);
-    this.add(race, {
+    this.#add(race, {
       claim: 'unrelated',
       // The short races cover the initial state.
       rank: rank + Number(!isSetUp) + Number(path.length === 1),
@@ -300,57 +312,57 @@ export class DeeperRaces<S> {
       run: async () => {
         const own = await dependencies.step(path, first);
         const other = await dependencies.step(path, second);
-        return this.runPair(await this.pairOf(race, [own, other]), 'none');
+        return this.#runPair(await this.#pairOf(race, [own, other]), 'none');
       },
     });
   }
 
-  private async runPair(pair: Pair, claim: 'triples' | 'none'): Promise<boolean> {
-    const outcomes = await this.runner.run(pair, 0, Infinity);
+  async #runPair(pair: Pair, claim: 'triples' | 'none'): Promise<boolean> {
+    const outcomes = await this.#runner.run(pair, 0, Infinity);
     for (const outcome of outcomes ?? [])
-      if (claim === 'triples' || this.isContended(pair, outcome))
-        this.addExtensions(pair, outcome, claim);
+      if (claim === 'triples' || this.#isContended(pair, outcome))
+        this.#addExtensions(pair, outcome, claim);
     return outcomes !== undefined;
   }
 
-  private isContended({ alone, afterOther }: Pair, { hasWaited, branches }: RaceOutcome): boolean {
+  #isContended({ alone, afterOther }: Pair, { hasWaited, branches }: RaceOutcome): boolean {
     const isUsual = (i: 0 | 1): boolean =>
       [alone[i], afterOther[i]].some(({ branch = branches[i] }) => branch === branches[i]);
     return hasWaited || !isUsual(0) || !isUsual(1);
   }
 
   /** Most schedules are never extended, so their extensions are listed only when they are due. */
-  private addExtensions(pair: Pair, outcome: RaceOutcome, claim: 'triples' | 'none'): void {
+  #addExtensions(pair: Pair, outcome: RaceOutcome, claim: 'triples' | 'none'): void {
     const { position, interruptions, branches } = outcome;
-    const isContended = this.isContended(pair, outcome);
+    const isContended = this.#isContended(pair, outcome);
     const rank =
-      this.idleRankOf(pair) +
+      this.#idleRankOf(pair) +
       (isContended ? 0 : ranks.uncontended) +
       interruptions.length * ranks.furtherInterruption;
-    this.add(pair, {
+    this.#add(pair, {
       claim,
       rank,
       likenesses: [[`extend ${pair.kind} ${position} ${branches.join()}`, 2]],
       run: async () => {
-        await this.listExtensions(pair, outcome, claim, rank);
+        await this.#listExtensions(pair, outcome, claim, rank);
         return true;
       },
     });
   }
 
-  private async listExtensions(
+  async #listExtensions(
     pair: Pair,
     outcome: RaceOutcome,
     claim: 'triples' | 'none',
     baseRank: number,
   ): Promise<void> {
     const { interruptions, openings } = outcome;
-    const isContended = this.isContended(pair, outcome);
-    const relatedCount = this.relatedTo(pair.first).length;
-    if (claim === 'triples') this.extended.set(outcome, { pair, relatedCount });
-    const thirds = await this.thirdCalls(pair, outcome);
+    const isContended = this.#isContended(pair, outcome);
+    const relatedCount = this.#relatedTo(pair.first).length;
+    if (claim === 'triples') this.#extended.set(outcome, { pair, relatedCount });
+    const thirds = await this.#thirdCalls(pair, outcome);
     // Through memory, the first call may still matter to others after its last store call.
-    const mayUseMemory = isContended || this.dependencies.isHiddenWriter(pair.first);
+    const mayUseMemory = isContended || this.#dependencies.isHiddenWriter(pair.first);
     const rankAt = ({ isInStall, isLast }: Opening): number =>
       (isInStall ? 0 : ranks.outsideStall[isContended ? 'contended' : 'uncontended']) +
       (isLast && !(isInStall && mayUseMemory) ? ranks.afterLastStep : 0);
@@ -361,44 +373,44 @@ export class DeeperRaces<S> {
       for (const { by, rank, kind } of [...switches, ...thirds]) {
         const isClaimed = opening.isInStall && by !== 'switch';
         const task = { claim: isClaimed ? claim : 'none', rank: baseRank + rankAt(opening) + rank };
-        this.addExtension(pair, outcome, { at, by }, kind, task);
+        this.#addExtension(pair, outcome, { at, by }, kind, task);
       }
     }
-    if (isContended && interruptions.length === 0) await this.addLateRivals(pair, outcome);
+    if (isContended && interruptions.length === 0) await this.#addLateRivals(pair, outcome);
   }
 
   /** A rival that joins or waits for the first call may be wrong to do so after a write. */
-  private async addLateRivals(pair: Pair, { position, openings }: RaceOutcome): Promise<void> {
-    const { dependencies } = this;
+  async #addLateRivals(pair: Pair, { position, openings }: RaceOutcome): Promise<void> {
+    const dependencies = this.#dependencies;
     const { path, first, second: rival } = pair;
     const isAfterLastStep = openings.find(({ isInStall }) => isInStall)?.isLast === true;
     if (!isAfterLastStep && dependencies.visibleWriters.has(rival)) return;
-    for (const second of this.context.policy.labels) {
+    for (const second of this.#context.policy.labels) {
       if (!dependencies.affects(second, rival)) continue;
       if (!dependencies.writes(second, await dependencies.step(path, second))) continue;
       const race = { path, first, second };
-      this.add(race, {
+      this.#add(race, {
         claim: 'none',
         furtherCalls: [rival],
         rank: 0,
-        likenesses: [[`late ${pair.actions} ${position} ${this.actionOf(second)}`, 2]],
+        likenesses: [[`late ${pair.actions} ${position} ${this.#actionOf(second)}`, 2]],
         run: async () => {
-          const outcome = await this.runner.runInterrupted(race, position, []);
+          const outcome = await this.#runner.runInterrupted(race, position, []);
           const at = outcome?.openings.findIndex(({ isInStall }) => isInStall);
           if (at === undefined) return false;
           const late = [{ at, by: rival }];
-          return (await this.runner.runInterrupted(race, position, late)) !== undefined;
+          return (await this.#runner.runInterrupted(race, position, late)) !== undefined;
         },
       });
     }
   }
 
-  private async thirdCalls(
+  async #thirdCalls(
     pair: Pair,
     outcome: RaceOutcome,
   ): Promise<{ by: number; rank: number; kind: string }[]> {
-    const { dependencies } = this;
-    const { policy, lister } = this.context;
+    const dependencies = this.#dependencies;
+    const { policy, lister } = this.#context;
     const { path, first, second, alone } = pair;
     const contenders = [first, second, ...outcome.interruptions.map(({ by }) => by)].filter(
       (by) => by !== 'switch' && policy.traitsOf(by).advancesTime !== true,
@@ -425,7 +437,7 @@ export class DeeperRaces<S> {
     return thirds;
   }
 
-  private addExtension(
+  #addExtension(
     pair: Pair,
     { position, interruptions: earlier }: RaceOutcome,
     added: Interruption,
@@ -436,10 +448,10 @@ export class DeeperRaces<S> {
     const interruptions = [...earlier, added];
     const places = interruptions.map(({ at }) => at).join();
     const further = interruptions.map(({ by }) => by);
-    if (!this.isNew('extension', raceKey(pair), position, places, further, claim)) return;
-    const names = [first, second, ...further].map((by) => by === 'switch' || this.actionOf(by));
+    if (!this.#isNew('extension', raceKey(pair), position, places, further, claim)) return;
+    const names = [first, second, ...further].map((by) => by === 'switch' || this.#actionOf(by));
     const shape = `${names.join()} ${position} ${places}`;
-    this.add(pair, {
+    this.#add(pair, {
       claim,
       furtherCalls: further.filter((by) => by !== 'switch'),
       rank,
@@ -449,10 +461,10 @@ export class DeeperRaces<S> {
         [names.join(), 0.3],
       ],
       run: async () => {
-        const outcome = await this.runner.runInterrupted(pair, position, interruptions);
+        const outcome = await this.#runner.runInterrupted(pair, position, interruptions);
         if (outcome === undefined) return false;
-        if (interruptions.length < interruptionsMax && this.isContended(pair, outcome))
-          this.addExtensions(pair, outcome, 'none');
+        if (interruptions.length < interruptionsMax && this.#isContended(pair, outcome))
+          this.#addExtensions(pair, outcome, 'none');
         return true;
       },
     });

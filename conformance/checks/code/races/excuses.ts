@@ -48,7 +48,7 @@ export class Excuses {
   /** After a fault in the action `struck`, a call went wrong only until virtual time had passed. */
   addLateRecovery(name: string, struck: string): void {
     const text = `${name} was served again only some time after an injected fault in ${struck}`;
-    this.countOnce(gap('excused-after-fault', text, { name }));
+    this.#countOnce(gap('excused-after-fault', text, { name }));
   }
 
   addDirtyFailure(name: string, struck: string): void {
@@ -95,7 +95,7 @@ export class Excuses {
   }
 
   addUndeclaredFault(text: string, details: GapDetails): void {
-    this.countOnce(gap('undeclared-fault', text, details));
+    this.#countOnce(gap('undeclared-fault', text, details));
   }
 
   /** After a fault in the action `name`, the code no longer served a call. */
@@ -104,7 +104,7 @@ export class Excuses {
     const accepted = declaredStop;
     const next =
       'If the code must serve again after a fault, set `overlap: { recovers: true }` in the binding, to see this as a failure with its schedule. If it may stop, set `recovers: false`.';
-    if (isDeclared) this.countOnce(gap('excused-after-fault', text, { name, accepted }));
+    if (isDeclared) this.#countOnce(gap('excused-after-fault', text, { name, accepted }));
     else this.addUndeclaredFault(text, { name, next, isStop: true });
   }
 
@@ -132,30 +132,30 @@ export class Excuses {
       `before the retry: ${difference}`,
       `schedule: ${decisions.map(({ take }) => take).join('; ')}`,
     ];
-    this.countOnce(gap('completed-by-retry', text.join('\n'), { name }));
+    this.#countOnce(gap('completed-by-retry', text.join('\n'), { name }));
   }
 
   /** Keeps only the first text for each action and promise. */
-  private countOnce(added: Gap): void {
-    const known = this.similarTo(added).find(({ isStop }) => isStop === added.isStop);
+  #countOnce(added: Gap): void {
+    const known = this.#similarTo(added).find(({ isStop }) => isStop === added.isStop);
     this.count({ ...added, text: known?.text ?? added.text });
   }
 
-  private similarTo(added: Gap): Gap[] {
+  #similarTo(added: Gap): Gap[] {
     return this.gaps.filter(({ id, name }) => id === added.id && name === added.name);
   }
 
   count(added: Gap): void {
-    const similar = this.similarTo(added);
+    const similar = this.#similarTo(added);
     const known = gapToJoin(added, similar);
     if (added.accepted !== undefined || known?.accepted === undefined)
-      return this.join(added, known);
+      return this.#join(added, known);
     // An accepted gap must not absorb an open one.
     const open = similar.filter(({ accepted }) => accepted === undefined);
-    this.join(added, gapToJoin(added, open));
+    this.#join(added, gapToJoin(added, open));
   }
 
-  private join(added: Gap, known: Gap | undefined): void {
+  #join(added: Gap, known: Gap | undefined): void {
     if (known === undefined) {
       this.gaps.push(added);
       return;

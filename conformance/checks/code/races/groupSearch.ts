@@ -22,23 +22,23 @@ type Placed = Pick<DeeperTask, 'path' | 'calls'>;
 
 export class GroupSearch<S> implements Claim {
   readonly name = 'groups';
-  private readonly dependencies: Dependencies<S>;
-  private readonly races: DeeperRaces<S>;
+  readonly #dependencies: Dependencies<S>;
+  readonly #races: DeeperRaces<S>;
   /** The tasks that finish a group next, last first. Some may have run as the likeliest. */
-  private batch: DeeperTask[] = [];
+  #batch: DeeperTask[] = [];
+  readonly #runs: SearchRuns<S>;
+  readonly #shortRaces: ShortRaces<S>;
 
-  constructor(
-    private readonly runs: SearchRuns<S>,
-    private readonly shortRaces: ShortRaces<S>,
-    owns: (start: string) => boolean,
-  ) {
-    this.dependencies = shortRaces.dependencies;
-    this.races = new DeeperRaces(runs.runner.context, shortRaces, owns);
+  constructor(runs: SearchRuns<S>, shortRaces: ShortRaces<S>, owns: (start: string) => boolean) {
+    this.#runs = runs;
+    this.#shortRaces = shortRaces;
+    this.#dependencies = shortRaces.dependencies;
+    this.#races = new DeeperRaces(runs.runner.context, shortRaces, owns);
   }
 
   get pendingTasks(): number {
-    this.races.refresh();
-    return this.races.withinTarget.size;
+    this.#races.refresh();
+    return this.#races.withinTarget.size;
   }
 
   get callsNeeded(): number {
@@ -47,93 +47,93 @@ export class GroupSearch<S> implements Claim {
 
   /** Unlike `callsNeeded`, it includes the tasks that are not listed yet. */
   get callsToFinish(): number {
-    return sum(this.dependencies.groups(), (group) => {
-      const positions = Math.max(positionsMin, this.shortRaces.runner.positionsOf(group));
-      const tasks = this.requiredIn(group);
+    return sum(this.#dependencies.groups(), (group) => {
+      const positions = Math.max(positionsMin, this.#shortRaces.runner.positionsOf(group));
+      const tasks = this.#requiredIn(group);
       return callsPerSchedule * sum(tasks, (task) => schedulesOf(task, group.length, positions));
     });
   }
 
   likeliest(): Task | undefined {
-    if (this.shortRaces.visited.size === 0) return undefined;
-    this.races.refresh();
-    return this.taskOf(this.races.queue.likeliest());
+    if (this.#shortRaces.visited.size === 0) return undefined;
+    this.#races.refresh();
+    return this.#taskOf(this.#races.queue.likeliest());
   }
 
   readonly next = (): Task | undefined => {
-    const { withinTarget } = this.races;
-    while (this.batch.length > 0 && !withinTarget.has(this.batch.at(-1)!)) this.batch.pop();
-    if (this.batch.length === 0) this.batch = this.nextBatch().toReversed();
-    return this.taskOf(this.batch.at(-1));
+    const { withinTarget } = this.#races;
+    while (this.#batch.length > 0 && !withinTarget.has(this.#batch.at(-1)!)) this.#batch.pop();
+    if (this.#batch.length === 0) this.#batch = this.#nextBatch().toReversed();
+    return this.#taskOf(this.#batch.at(-1));
   };
 
-  private nextBatch(): DeeperTask[] {
-    const initialPairs = [...this.races.withinTarget].filter(
+  #nextBatch(): DeeperTask[] {
+    const initialPairs = [...this.#races.withinTarget].filter(
       ({ claim, path }) => claim === 'pairs' && path.length === 1,
     );
     if (initialPairs.length > 0) return initialPairs;
-    for (const group of this.dependencies.groups().toSorted((a, b) => a.length - b.length)) {
-      const tasks = this.requiredIn(group);
+    for (const group of this.#dependencies.groups().toSorted((a, b) => a.length - b.length)) {
+      const tasks = this.#requiredIn(group);
       const depth = nearestOf(tasks);
       if (depth !== undefined) return tasks.filter(({ path }) => path.length - 1 === depth);
     }
     return [];
   }
 
-  private taskOf(task: DeeperTask | undefined): Task | undefined {
+  #taskOf(task: DeeperTask | undefined): Task | undefined {
     if (task === undefined) return undefined;
-    const { runner } = this.runs;
+    const { runner } = this.#runs;
     return {
-      claim: this.races.withinTarget.has(task) ? this.name : undefined,
+      claim: this.#races.withinTarget.has(task) ? this.name : undefined,
       run: async () => {
         const callsBefore = runner.calls;
         const hasEnded = (await task.run()) && !runner.driver.isStopped;
-        if (hasEnded) this.races.finish(task, runner.calls - callsBefore);
+        if (hasEnded) this.#races.finish(task, runner.calls - callsBefore);
       },
     };
   }
 
-  private requiredIn(group: Group): DeeperTask[] {
-    return [...this.races.withinTarget].filter((task) => this.isIn(group, task));
+  #requiredIn(group: Group): DeeperTask[] {
+    return [...this.#races.withinTarget].filter((task) => this.#isIn(group, task));
   }
 
   /** A reader may be in several groups, so the calls that write decide. */
-  private isIn(group: Group, { path, calls }: Placed): boolean {
+  #isIn(group: Group, { path, calls }: Placed): boolean {
     const labels = [...path.slice(1), ...calls];
-    const writers = labels.filter((label) => this.dependencies.isWriter(label));
+    const writers = labels.filter((label) => this.#dependencies.isWriter(label));
     const deciding = writers.length > 0 ? writers : labels;
     return deciding.length === 0 || deciding.some((label) => group.includes(label));
   }
 
   /** The pending tasks of a kind, and the states that are too deep to have any. */
-  private left(claim: DeeperTask['claim']): Placed[] {
-    const tooDeep = this.races.beyondReach.map((path) => ({ path, calls: [] }));
-    return [...tooDeep, ...[...this.races.queue.pending].filter((task) => task.claim === claim)];
+  #left(claim: DeeperTask['claim']): Placed[] {
+    const tooDeep = this.#races.beyondReach.map((path) => ({ path, calls: [] }));
+    return [...tooDeep, ...[...this.#races.queue.pending].filter((task) => task.claim === claim)];
   }
 
   coverage(): Pick<ScheduleCoverage, 'groups' | 'unrelatedRacesLeft'> {
-    this.races.refresh();
-    const [pairs, triples] = [this.left('pairs'), this.left('triples')];
-    const groups = this.dependencies.groups().map((group) => {
-      const isIn = (placed: Placed): boolean => this.isIn(group, placed);
+    this.#races.refresh();
+    const [pairs, triples] = [this.#left('pairs'), this.#left('triples')];
+    const groups = this.#dependencies.groups().map((group) => {
+      const isIn = (placed: Placed): boolean => this.#isIn(group, placed);
       const pairsLeftAt = nearestOf(pairs.filter(isIn));
       const triplesLeftAt = nearestOf([...pairs, ...triples].filter(isIn));
       return {
-        calls: this.namesOf(group),
-        isFinished: this.requiredIn(group).length === 0,
+        calls: this.#namesOf(group),
+        isFinished: this.#requiredIn(group).length === 0,
         ...(pairsLeftAt !== undefined && { pairsLeftAt }),
         ...(triplesLeftAt !== undefined && { triplesLeftAt }),
       };
     });
-    const unrelated = [...this.races.queue.pending].filter(({ claim }) => claim === 'unrelated');
+    const unrelated = [...this.#races.queue.pending].filter(({ claim }) => claim === 'unrelated');
     return { groups, unrelatedRacesLeft: unrelated.length };
   }
 
   /** The calls that lead to the nearest state whose races were never listed. */
   unvisited(): { unvisited?: string[] } {
-    const { lister } = this.runs.runner.context;
-    const visited = new Set([...this.shortRaces.visited.values()].map((path) => path.join()));
-    const left = this.left('pairs').filter(
+    const { lister } = this.#runs.runner.context;
+    const visited = new Set([...this.#shortRaces.visited.values()].map((path) => path.join()));
+    const left = this.#left('pairs').filter(
       ({ path, calls }) => calls.length === 0 && !visited.has(path.join()),
     );
     const depth = nearestOf(left);
@@ -142,8 +142,8 @@ export class GroupSearch<S> implements Claim {
   }
 
   /** An action stands for all its calls. */
-  private namesOf(group: Group): string[] {
-    const { policy, lister } = this.runs.runner.context;
+  #namesOf(group: Group): string[] {
+    const { policy, lister } = this.#runs.runner.context;
     const outside = policy.labels.filter((label) => !group.includes(label));
     const divided = new Set(outside.map((label) => policy.actionOf(label)));
     const nameOf = (label: number): string =>

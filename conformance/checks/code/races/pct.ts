@@ -26,47 +26,48 @@ const faultRates = [0, 0, 0.02, 0.1];
 const kindWeights = [0.2, 1, 1, 5];
 
 export class PctScheduler implements Scheduler {
-  private readonly priorities = new Map([[clientActor, clientPriority]]);
-  private readonly weightOf = cached<string, number>(() => this.random.pick(kindWeights));
-  private readonly changeRate: number;
-  private readonly faultRate: number;
-  private lowestPriority = 0;
+  readonly #priorities = new Map([[clientActor, clientPriority]]);
+  readonly #weightOf = cached<string, number>(() => this.#random.pick(kindWeights));
+  readonly #changeRate: number;
+  readonly #faultRate: number;
+  #lowestPriority = 0;
+  readonly #random: Random;
+  #callsLeft: number;
 
   /** The run ends at the first opportunity after `callsLeft` calls. */
-  constructor(
-    private readonly random: Random,
-    private callsLeft: number,
-  ) {
-    this.changeRate = random.pick(priorityChangeRates);
-    this.faultRate = random.pick(faultRates);
+  constructor(random: Random, callsLeft: number) {
+    this.#random = random;
+    this.#callsLeft = callsLeft;
+    this.#changeRate = random.pick(priorityChangeRates);
+    this.#faultRate = random.pick(faultRates);
   }
 
   pick<C extends Choice>(point: Point<C>): C | undefined {
-    const { random } = this;
-    const all = choicesOf(point).filter(({ cost }) => cost.calls <= this.callsLeft);
+    const random = this.#random;
+    const all = choicesOf(point).filter(({ cost }) => cost.calls <= this.#callsLeft);
     const faults = all.filter(({ cost }) => cost.faults > 0);
-    if (faults.length > 0 && random.fraction() < this.faultRate) return random.pick(faults);
+    if (faults.length > 0 && random.fraction() < this.#faultRate) return random.pick(faults);
     const choices = all.filter(({ cost }) => cost.faults === 0);
     if (choices.length === 0) return undefined;
-    let actor = this.highestActor(choices);
-    if (choices.some((each) => each.actor !== actor) && random.fraction() < this.changeRate) {
-      this.priorities.set(actor, (this.lowestPriority -= 1));
-      actor = this.highestActor(choices);
+    let actor = this.#highestActor(choices);
+    if (choices.some((each) => each.actor !== actor) && random.fraction() < this.#changeRate) {
+      this.#priorities.set(actor, (this.#lowestPriority -= 1));
+      actor = this.#highestActor(choices);
     }
     const choice = random.weighted(
       choices.filter((each) => each.actor === actor),
-      ({ kind, rank }) => this.weightOf(kind) / 2 ** rank,
+      ({ kind, rank }) => this.#weightOf(kind) / 2 ** rank,
     );
-    this.callsLeft -= choice.cost.calls;
+    this.#callsLeft -= choice.cost.calls;
     return choice;
   }
 
-  private highestActor(choices: readonly Choice[]): string {
-    return choices.reduce((a, b) => (this.priorityOf(b) > this.priorityOf(a) ? b : a)).actor;
+  #highestActor(choices: readonly Choice[]): string {
+    return choices.reduce((a, b) => (this.#priorityOf(b) > this.#priorityOf(a) ? b : a)).actor;
   }
 
-  private priorityOf({ actor }: Choice): number {
-    if (!this.priorities.has(actor)) this.priorities.set(actor, this.random.fraction());
-    return this.priorities.get(actor)!;
+  #priorityOf({ actor }: Choice): number {
+    if (!this.#priorities.has(actor)) this.#priorities.set(actor, this.#random.fraction());
+    return this.#priorities.get(actor)!;
   }
 }

@@ -70,83 +70,91 @@ const reachMargin = 1.5;
 const firstRaceCallsMax = 2_000;
 
 export class Planner {
-  private readonly callsByHunt = new Map<Hunt, number>();
+  readonly #callsByHunt = new Map<Hunt, number>();
   /** The hunts and claims with a task that cannot end, because a sequential run of it failed or was cut off. */
-  private readonly abandoned = new Set<Hunt | Claim>();
-  private claimedCalls = 0;
-  private unclaimedCalls = 0;
-  private readonly huntCalls: number;
+  readonly #abandoned = new Set<Hunt | Claim>();
+  #claimedCalls = 0;
+  #unclaimedCalls = 0;
+  readonly #huntCalls: number;
+  readonly #plan: Plan;
+  readonly #callsMax: number;
+  readonly #meter: { readonly calls: number; readonly disturbedRuns: number };
+  /** The budget grows until this claim is complete, if it is the plan's first open one. */
+  readonly #required: Claim | undefined;
 
   constructor(
-    private readonly plan: Plan,
-    private readonly callsMax: number,
-    private readonly meter: { readonly calls: number; readonly disturbedRuns: number },
-    /** The budget grows until this claim is complete, if it is the plan's first open one. */
-    private readonly required?: Claim,
+    plan: Plan,
+    callsMax: number,
+    meter: { readonly calls: number; readonly disturbedRuns: number },
+    required?: Claim,
   ) {
-    this.huntCalls = huntShare * (callsMax - meter.calls);
+    this.#plan = plan;
+    this.#callsMax = callsMax;
+    this.#meter = meter;
+    this.#required = required;
+    this.#huntCalls = huntShare * (callsMax - meter.calls);
   }
 
   get openClaim(): Claim | undefined {
-    return this.plan.claims.find((claim) => !this.abandoned.has(claim) && claim.pendingTasks > 0);
+    return this.#plan.claims.find((claim) => !this.#abandoned.has(claim) && claim.pendingTasks > 0);
   }
 
   get isSpent(): boolean {
-    const { callsMax, meter } = this;
-    if (meter.calls < callsMax || this.needsFirstRace) return false;
-    return this.required === undefined || this.openClaim !== this.required;
+    if (this.#meter.calls < this.#callsMax || this.#needsFirstRace) return false;
+    return this.#required === undefined || this.openClaim !== this.#required;
   }
 
   /** If the claims were completed without a race, the code has none to run. */
-  private get needsFirstRace(): boolean {
-    const { calls, disturbedRuns } = this.meter;
+  get #needsFirstRace(): boolean {
+    const { calls, disturbedRuns } = this.#meter;
     return disturbedRuns === 0 && calls < firstRaceCallsMax && this.openClaim !== undefined;
   }
 
   /** Runs the next task. Returns false if none is due. `run` returns false if a task cannot end. */
   async runNext(run: (task: Task) => Promise<boolean>): Promise<boolean> {
-    for (const source of this.dueSources()) {
+    for (const source of this.#dueSources()) {
       const task = source.next();
       if (task === undefined) continue;
-      const callsBefore = this.meter.calls;
-      if (!(await run(task))) this.abandoned.add(source);
-      this.charge(source, task, this.meter.calls - callsBefore);
+      const callsBefore = this.#meter.calls;
+      if (!(await run(task))) this.#abandoned.add(source);
+      this.#charge(source, task, this.#meter.calls - callsBefore);
       return true;
     }
     return false;
   }
 
-  private dueSources(): readonly (Hunt | Claim)[] {
+  #dueSources(): readonly (Hunt | Claim)[] {
     if (this.isSpent) return [];
-    const { callsMax, openClaim: claim } = this;
-    const callsLeft = callsMax - this.meter.calls;
-    const hunts = this.huntsInTurn();
-    if (claim === undefined || this.needsFirstRace) return hunts;
+    const { openClaim: claim } = this;
+    const callsMax = this.#callsMax;
+    const callsLeft = callsMax - this.#meter.calls;
+    const hunts = this.#huntsInTurn();
+    if (claim === undefined || this.#needsFirstRace) return hunts;
     if (callsLeft <= 0) return [claim];
     const isOutOfReach = claim.callsNeeded > reachMargin * callsLeft;
     const isHuntDue =
-      (this.unclaimedCalls < this.huntCalls && callsLeft > callsMax / 2) ||
-      (isOutOfReach && this.unclaimedCalls < this.claimedCalls);
+      (this.#unclaimedCalls < this.#huntCalls && callsLeft > callsMax / 2) ||
+      (isOutOfReach && this.#unclaimedCalls < this.#claimedCalls);
     return isHuntDue ? [...hunts, claim] : [claim, ...hunts];
   }
 
   /** The hunt that has had the fewest calls for its weight comes first. */
-  private huntsInTurn(): Hunt[] {
-    const hunts = this.plan.hunts.filter((hunt) => !this.abandoned.has(hunt));
-    const leadCalls = Math.min(leadCallsMax, this.huntCalls / 2);
-    const callsOf = (hunt: Hunt): number => this.callsByHunt.get(hunt) ?? 0;
-    const [leader] = this.callsByHunt.keys();
+  #huntsInTurn(): Hunt[] {
+    const hunts = this.#plan.hunts.filter((hunt) => !this.#abandoned.has(hunt));
+    const leadCalls = Math.min(leadCallsMax, this.#huntCalls / 2);
+    const callsOf = (hunt: Hunt): number => this.#callsByHunt.get(hunt) ?? 0;
+    const [leader] = this.#callsByHunt.keys();
     if (leader === undefined) return hunts;
     const turnOf = (hunt: Hunt): number =>
       (callsOf(hunt) - (hunt === leader ? leadCalls : 0)) / hunt.weight;
     return hunts.sort((a, b) => turnOf(a) - turnOf(b));
   }
 
-  private charge(source: Hunt | Claim, { claim }: Task, calls: number): void {
-    const isPlanned = this.plan.claims.some(({ name }) => name === claim);
-    if (isPlanned) this.claimedCalls += calls;
-    else this.unclaimedCalls += calls;
+  #charge(source: Hunt | Claim, { claim }: Task, calls: number): void {
+    const isPlanned = this.#plan.claims.some(({ name }) => name === claim);
+    if (isPlanned) this.#claimedCalls += calls;
+    else this.#unclaimedCalls += calls;
     if ('weight' in source)
-      this.callsByHunt.set(source, (this.callsByHunt.get(source) ?? 0) + calls);
+      this.#callsByHunt.set(source, (this.#callsByHunt.get(source) ?? 0) + calls);
   }
 }

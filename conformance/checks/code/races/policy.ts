@@ -56,13 +56,15 @@ export class SchedulePolicy<S> {
   readonly labels: readonly number[];
   /** Set once an overlap with a doubt has failed, so that the search can go on to other failures. */
   avoidsDoubts = false;
-  private readonly outcomesByLabel = new Map<number, number[]>();
+  readonly #outcomesByLabel = new Map<number, number[]>();
   /** The actions that have an edge to another state. */
-  private writingActions: ReadonlySet<string> | undefined;
+  #writingActions: ReadonlySet<string> | undefined;
   /** What a saved failure demands. */
   #saved: SavedDemands = { mustRecover: false, declaresChoices: false };
+  readonly #driver: RunningDriver<S>;
 
-  constructor(private readonly driver: RunningDriver<S>) {
+  constructor(driver: RunningDriver<S>) {
+    this.#driver = driver;
     this.declared = declarationsOf(driver);
     this.replacements = new Replacements(driver.binding);
     const { strict = false, faults } = this.declared;
@@ -72,7 +74,7 @@ export class SchedulePolicy<S> {
     this.timesRequests = !this.hasSpec;
     this.faultsMax = faults ?? 1;
     this.expectsFaults = faults !== undefined;
-    this.labels = this.groupOutcomes();
+    this.labels = this.#groupOutcomes();
   }
 
   /** Calls wait for something that the runtime does not control, such as a socket or a thread. */
@@ -102,7 +104,7 @@ export class SchedulePolicy<S> {
 
   /** Whether the values that calls return are compared with those of sequential runs. */
   comparesResults(runtime: SubjectRuntime | undefined): boolean {
-    const { binding, graph } = this.driver;
+    const { binding, graph } = this.#driver;
     if (!this.hasSpec || runtime === undefined) return !this.hasSpec;
     // A sequential run is known by its calls alone.
     const isDetermined = graph.initial.length === 1 && binding.choices === undefined;
@@ -156,7 +158,7 @@ export class SchedulePolicy<S> {
   }
 
   actionOf(label: number): string {
-    return this.driver.graph.labels[label]!.action;
+    return this.#driver.graph.labels[label]!.action;
   }
 
   traitsOf(label: number): Traits {
@@ -168,17 +170,17 @@ export class SchedulePolicy<S> {
 
   /** The labels that a call of `label` may perform. */
   outcomesOf(label: number): readonly number[] {
-    return this.outcomesByLabel.get(label)!;
+    return this.#outcomesByLabel.get(label)!;
   }
 
   /** With a spec: a step that a call of `label` may take from a node, unless it is disabled there. */
   edgeOf(label: number, node: number): number | undefined {
-    return this.outcomesOf(label).flatMap((each) => edgesOf(this.driver, [node], each))[0];
+    return this.outcomesOf(label).flatMap((each) => edgesOf(this.#driver, [node], each))[0];
   }
 
   /** These nodes, and all to which the passing of time leads from them. */
   nodesAfterWaiting(nodes: readonly number[]): number[] {
-    const { driver } = this;
+    const driver = this.#driver;
     if (!this.hasSpec) return [...nodes];
     const waits = this.labels.filter((label) => this.passesTime(label));
     const outcomes = waits.flatMap((label) => this.outcomesOf(label));
@@ -192,12 +194,12 @@ export class SchedulePolicy<S> {
 
   /** Whether no outcome of a call ever changes the model's state, so that it only answers. */
   isReadOnly(label: number): boolean {
-    const writing = (this.writingActions ??= this.findWritingActions());
+    const writing = (this.#writingActions ??= this.#findWritingActions());
     return this.outcomesOf(label).every((each) => !writing.has(this.actionOf(each)));
   }
 
-  private findWritingActions(): Set<string> {
-    const { nodeCount, edgeOffset, edgeTarget, edgeLabel } = this.driver.graph;
+  #findWritingActions(): Set<string> {
+    const { nodeCount, edgeOffset, edgeTarget, edgeLabel } = this.#driver.graph;
     const actions = new Set<string>();
     for (let node = 0; node < nodeCount; node += 1) {
       for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge += 1)
@@ -217,17 +219,17 @@ export class SchedulePolicy<S> {
     if (except !== undefined) return except.includes(action) ? 'listed' : undefined;
     const reading = this.replacements.readingOf(action);
     if (reading === 'restart' || (reading !== undefined && this.avoidsDoubts)) return 'restart';
-    return !this.driver.binding.deterministic && this.passesTime(label) ? 'wait' : undefined;
+    return !this.#driver.binding.deterministic && this.passesTime(label) ? 'wait' : undefined;
   }
 
   /** Whether these calls may be open at once. `isContested`: the model may disable one of them. */
   allows(labels: readonly number[], isContested: () => boolean): boolean {
-    const { driver, strict } = this;
+    const { strict } = this;
     if (!labels.every((label) => this.mayOverlap(label))) return false;
     if (!strict && labels.filter((label) => this.passesTime(label)).length > 1) return false;
     // Without `offers`, the code must never get a call that the model may disable.
-    if (!driver.offers && isContested()) return false;
-    if (pairsOf(labels).some(([a, b]) => this.shareDeclaredCaller(a, b))) return false;
+    if (!this.#driver.offers && isContested()) return false;
+    if (pairsOf(labels).some(([a, b]) => this.#shareDeclaredCaller(a, b))) return false;
     return !this.avoidsDoubts || this.doubtAbout(labels, isContested) === undefined;
   }
 
@@ -236,8 +238,8 @@ export class SchedulePolicy<S> {
     const restartDoubt = this.restartDoubt(labels);
     if (restartDoubt !== undefined || this.strict) return restartDoubt;
     const pairs = pairsOf(labels);
-    const [callerDoubt] = pairs.flatMap(([a, b]) => this.callerDoubt(a, b) ?? []);
-    const [waitDoubt] = pairs.flatMap(([a, b]) => this.waitDoubt(a, b) ?? []);
+    const [callerDoubt] = pairs.flatMap(([a, b]) => this.#callerDoubt(a, b) ?? []);
+    const [waitDoubt] = pairs.flatMap(([a, b]) => this.#waitDoubt(a, b) ?? []);
     return waitDoubt ?? (callerDoubt && isContested() ? callerDoubt : undefined);
   }
 
@@ -267,25 +269,25 @@ export class SchedulePolicy<S> {
   passesTime(label: number): boolean {
     const { waits } = this.declared;
     if (waits !== undefined) return waits.includes(this.actionOf(label));
-    const hasNoInstance = this.driver.call(label).action!.length === 0;
+    const hasNoInstance = this.#driver.call(label).action!.length === 0;
     return (
-      this.waitsInBinding(label) && (hasNoInstance || this.traitsOf(label).advancesTime === true)
+      this.#waitsInBinding(label) && (hasNoInstance || this.traitsOf(label).advancesTime === true)
     );
   }
 
   /** Whether an action has waited for time, and never for the code or a store. */
-  private waitsInBinding(label: number): boolean {
+  #waitsInBinding(label: number): boolean {
     const { advancesTime, setsTimer, awaitsCode } = this.traitsOf(label);
     return (advancesTime === true || setsTimer === true) && awaitsCode !== true;
   }
 
-  private waitDoubt(a: number, b: number): Doubt | undefined {
+  #waitDoubt(a: number, b: number): Doubt | undefined {
     if (this.declared.waits !== undefined) return undefined;
-    const sleepers = [a, b].filter((label) => this.waitsInBinding(label));
+    const sleepers = [a, b].filter((label) => this.#waitsInBinding(label));
     // Real time also passes for any other call.
-    if (sleepers.length < (this.driver.binding.deterministic ? 2 : 1)) return undefined;
+    if (sleepers.length < (this.#driver.binding.deterministic ? 2 : 1)) return undefined;
     const label = sleepers.find(
-      (each) => !this.passesTime(each) && this.firstArgumentOf(each) === undefined,
+      (each) => !this.passesTime(each) && this.#firstArgumentOf(each) === undefined,
     );
     return label === undefined ? undefined : { kind: 'wait', action: this.actionOf(label) };
   }
@@ -294,11 +296,11 @@ export class SchedulePolicy<S> {
   haveOneCaller(a: number, b: number): boolean {
     const callsLike = (label: number): number[] =>
       this.labels.filter((each) => this.actionOf(each) === this.actionOf(label));
-    return callsLike(a).every((x) => callsLike(b).every((y) => this.shareDeclaredCaller(x, y)));
+    return callsLike(a).every((x) => callsLike(b).every((y) => this.#shareDeclaredCaller(x, y)));
   }
 
-  private shareDeclaredCaller(a: number, b: number): boolean {
-    const { graph, options } = this.driver;
+  #shareDeclaredCaller(a: number, b: number): boolean {
+    const { graph, options } = this.#driver;
     const { callerParameters } = this.declared;
     if (callerParameters === undefined) return false;
     const callerOf = (label: number): number | undefined => {
@@ -312,10 +314,10 @@ export class SchedulePolicy<S> {
   }
 
   /** Whether two calls may come from one caller, or pass one guard of the binding together. */
-  private callerDoubt(a: number, b: number): Doubt | undefined {
-    const { driver } = this;
+  #callerDoubt(a: number, b: number): Doubt | undefined {
+    const driver = this.#driver;
     if (this.declared.callerParameters !== undefined) return undefined;
-    const [first, other] = [a, b].map((label) => this.firstArgumentOf(label));
+    const [first, other] = [a, b].map((label) => this.#firstArgumentOf(label));
     if (first !== other || [a, b].some((label) => driver.call(label).choices)) return undefined;
     const actions = [this.actionOf(a), this.actionOf(b)];
     if (first !== undefined) {
@@ -329,14 +331,14 @@ export class SchedulePolicy<S> {
     return { kind: 'guard', action: actions[Math.max(0, guarded)]! };
   }
 
-  private firstArgumentOf(label: number): number | undefined {
-    const { labels, values } = this.driver.graph;
+  #firstArgumentOf(label: number): number | undefined {
+    const { labels, values } = this.#driver.graph;
     const [first] = labels[label]!.args;
     return first === undefined ? undefined : values.intern(first);
   }
 
-  private groupOutcomes(): number[] {
-    const { driver } = this;
+  #groupOutcomes(): number[] {
+    const driver = this.#driver;
     const { labels, values } = driver.graph;
     const groups = new Map<unknown, Map<number, number[]>>();
     for (const [label, { args }] of labels.entries()) {
@@ -346,9 +348,9 @@ export class SchedulePolicy<S> {
       const outcomes = byArguments.get(values.intern(args)) ?? [];
       groups.set(action, byArguments.set(values.intern(args), outcomes));
       outcomes.push(label);
-      this.outcomesByLabel.set(label, outcomes);
+      this.#outcomesByLabel.set(label, outcomes);
     }
-    return [...this.outcomesByLabel].flatMap(([label, [first]]) => (label === first ? label : []));
+    return [...this.#outcomesByLabel].flatMap(([label, [first]]) => (label === first ? label : []));
   }
 }
 

@@ -26,23 +26,23 @@ const callsPerRank = 300;
 
 export class RaceQueue<T extends RankedTask> {
   readonly pending: Set<T> = new Set();
-  private readonly accounts = new Map<string, Account<T>>();
-  private readonly takenByKey = new Map<string, number>();
+  readonly #accounts = new Map<string, Account<T>>();
+  readonly #takenByKey = new Map<string, number>();
 
   add(task: T): void {
-    const account = this.accounts.get(task.owner) ?? { calls: 0, buckets: [] };
-    this.accounts.set(task.owner, account);
+    const account = this.#accounts.get(task.owner) ?? { calls: 0, buckets: [] };
+    this.#accounts.set(task.owner, account);
     this.pending.add(task);
-    this.file(account, task);
+    this.#file(account, task);
   }
 
   /** The task stays pending until it is finished. */
   likeliest(): T | undefined {
     let best: { task: T; rank: number } | undefined;
-    for (const account of this.accounts.values()) {
-      const task = this.firstOf(account);
+    for (const account of this.#accounts.values()) {
+      const task = this.#firstOf(account);
       if (task === undefined) continue;
-      const rank = this.rankOf(task) + Math.log2(1 + account.calls / callsPerRank);
+      const rank = this.#rankOf(task) + Math.log2(1 + account.calls / callsPerRank);
       if (best === undefined || rank < best.rank) best = { task, rank };
     }
     return best?.task;
@@ -50,35 +50,35 @@ export class RaceQueue<T extends RankedTask> {
 
   finish(task: T, calls: number): void {
     this.pending.delete(task);
-    this.accounts.get(task.owner)!.calls += calls;
-    for (const [key] of task.likenesses) this.takenByKey.set(key, this.takenOf(key) + 1);
+    this.#accounts.get(task.owner)!.calls += calls;
+    for (const [key] of task.likenesses) this.#takenByKey.set(key, this.#takenOf(key) + 1);
   }
 
-  private takenOf(key: string): number {
-    return this.takenByKey.get(key) ?? 0;
+  #takenOf(key: string): number {
+    return this.#takenByKey.get(key) ?? 0;
   }
 
-  private rankOf(task: T): number {
+  #rankOf(task: T): number {
     let { rank } = task;
-    for (const [key, weight] of task.likenesses) rank += weight * Math.log2(1 + this.takenOf(key));
+    for (const [key, weight] of task.likenesses) rank += weight * Math.log2(1 + this.#takenOf(key));
     return rank;
   }
 
-  private bucketOf(task: T): number {
-    return Math.floor(this.rankOf(task) * bucketsPerRank);
+  #bucketOf(task: T): number {
+    return Math.floor(this.#rankOf(task) * bucketsPerRank);
   }
 
-  private file({ buckets }: Account<T>, task: T): void {
-    (buckets[this.bucketOf(task)] ??= new Set()).add(task);
+  #file({ buckets }: Account<T>, task: T): void {
+    (buckets[this.#bucketOf(task)] ??= new Set()).add(task);
   }
 
-  private firstOf(account: Account<T>): T | undefined {
+  #firstOf(account: Account<T>): T | undefined {
     for (const [index, bucket] of account.buckets.entries()) {
       for (const task of bucket ?? []) {
         const isPending = this.pending.has(task);
-        if (isPending && this.bucketOf(task) <= index) return task;
+        if (isPending && this.#bucketOf(task) <= index) return task;
         bucket.delete(task);
-        if (isPending) this.file(account, task);
+        if (isPending) this.#file(account, task);
       }
     }
     return undefined;

@@ -49,103 +49,106 @@ export class RecoveryCheck<S> {
   /** Whether it has thrown a rejection only because the code must recover. */
   hasRejectedStop = false;
   /** The repetition by which `isStuck` has found that a call reaches the store again. */
-  private unstuckCall: ScheduledCall | undefined;
+  #unstuckCall: ScheduledCall | undefined;
+  readonly #context: SearchContext<S>;
+  readonly #runner: CallRunner<S>;
+  readonly #run: FaultyRun<S>;
 
-  constructor(
-    private readonly context: SearchContext<S>,
-    private readonly runner: CallRunner<S>,
-    private readonly run: FaultyRun<S>,
-  ) {}
+  constructor(context: SearchContext<S>, runner: CallRunner<S>, run: FaultyRun<S>) {
+    this.#context = context;
+    this.#runner = runner;
+    this.#run = run;
+  }
 
   /** The label of the first call that met a fault. */
   get struckLabel(): number | undefined {
-    return this.runner.events.find(({ call }) => call.fault !== undefined)?.call.label;
+    return this.#runner.events.find(({ call }) => call.fault !== undefined)?.call.label;
   }
 
-  private get struckAction(): string {
-    return this.context.policy.actionOf(this.struckLabel!);
+  get #struckAction(): string {
+    return this.#context.policy.actionOf(this.struckLabel!);
   }
 
   /** Makes one call for each of the first few actions, until one of them goes wrong. */
   async tryCalls(labels: readonly number[]): Promise<void> {
-    const { driver, policy } = this.context;
+    const { driver, policy } = this.#context;
     const actions = new Set<string>();
     for (const label of labels.filter((each) => !driver.call(each).choices)) {
       const name = policy.actionOf(label);
       if (!policy.mayOverlap(label) || policy.passesTime(label)) continue;
-      if (actions.has(name) || !this.run.episode().enables(label)) continue;
+      if (actions.has(name) || !this.#run.episode().enables(label)) continue;
       if (actions.size === callsAfterFaultMax) return;
       actions.add(name);
-      const call = await this.run.callAlone(label);
+      const call = await this.#run.callAlone(label);
       call.isAfterFault = true;
-      if (!call.isRunning && (await this.run.worksAsUsual(call))) continue;
-      const isDirty = await this.reportsDirtyFailure(call);
+      if (!call.isRunning && (await this.#run.worksAsUsual(call))) continue;
+      const isDirty = await this.#reportsDirtyFailure(call);
       if ((await this.isStuck(call)) || isDirty) return;
-      if (policy.declared.recovers === false && !this.claimsSuccess(call))
+      if (policy.declared.recovers === false && !this.#claimsSuccess(call))
         return this.noteStop(call);
-      if (this.claimsSuccess(call)) return this.noteLastingDamage(call);
-      return this.judgeLater(call);
+      if (this.#claimsSuccess(call)) return this.noteLastingDamage(call);
+      return this.#judgeLater(call);
     }
   }
 
   /** Reports a call that has thrown or refused, and yet changed the state. No recovery excuses that. */
-  private async reportsDirtyFailure(call: ScheduledCall): Promise<boolean> {
-    const { policy, excuses } = this.context;
-    if (!policy.hasSpec || call.isRunning || this.claimsSuccess(call)) return false;
-    if (call.sleptMs > 0) this.run.episode().allowForTime();
-    if (!(await this.run.hasChangedState())) return false;
-    excuses.addDirtyFailure(policy.actionOf(call.label), this.struckAction);
+  async #reportsDirtyFailure(call: ScheduledCall): Promise<boolean> {
+    const { policy, excuses } = this.#context;
+    if (!policy.hasSpec || call.isRunning || this.#claimsSuccess(call)) return false;
+    if (call.sleptMs > 0) this.#run.episode().allowForTime();
+    if (!(await this.#run.hasChangedState())) return false;
+    excuses.addDirtyFailure(policy.actionOf(call.label), this.#struckAction);
     return true;
   }
 
   /** Finds out whether time helps a call that has hung, thrown or refused. */
-  private async judgeLater(call: ScheduledCall): Promise<void> {
-    const { policy, excuses } = this.context;
+  async #judgeLater(call: ScheduledCall): Promise<void> {
+    const { policy, excuses } = this.#context;
     const name = policy.actionOf(call.label);
     if (call.isRunning) {
       if (!(await this.returnsInTime(call))) return this.noteLastingDamage(call);
-      await this.recordIfServed(call, call);
-      if (await this.worksLate(call)) return excuses.addLateRecovery(name, this.struckAction);
-      if (this.claimsSuccess(call)) return this.noteLastingDamage(call);
-      if (await this.reportsDirtyFailure(call)) return;
+      await this.#recordIfServed(call, call);
+      if (await this.#worksLate(call)) return excuses.addLateRecovery(name, this.#struckAction);
+      if (this.#claimsSuccess(call)) return this.noteLastingDamage(call);
+      if (await this.#reportsDirtyFailure(call)) return;
     }
-    const repeated = this.unstuckCall ?? (await this.repeatLater(call));
-    const isServed = this.claimsSuccess(repeated) && (await this.worksLate(repeated));
-    if (isServed) excuses.addLateRecovery(name, this.struckAction);
+    const repeated = this.#unstuckCall ?? (await this.#repeatLater(call));
+    const isServed = this.#claimsSuccess(repeated) && (await this.#worksLate(repeated));
+    if (isServed) excuses.addLateRecovery(name, this.#struckAction);
     else this.noteLastingDamage(call);
   }
 
   /** Judges a call that has ended a day after the fault. Without a spec, its result is compared later. */
-  private async worksLate(call: ScheduledCall): Promise<boolean> {
-    if (!this.context.policy.hasSpec) return !call.hasThrown;
-    this.run.episode().allowForTime();
-    return this.run.worksAsUsual(call);
+  async #worksLate(call: ScheduledCall): Promise<boolean> {
+    if (!this.#context.policy.hasSpec) return !call.hasThrown;
+    this.#run.episode().allowForTime();
+    return this.#run.worksAsUsual(call);
   }
 
-  private async recordIfServed(call: ScheduledCall, first: ScheduledCall): Promise<void> {
-    const isServed = !call.isRunning && this.claimsSuccess(call);
-    if (isServed && !this.context.policy.hasSpec) await this.run.recordLate(call, first);
+  async #recordIfServed(call: ScheduledCall, first: ScheduledCall): Promise<void> {
+    const isServed = !call.isRunning && this.#claimsSuccess(call);
+    if (isServed && !this.#context.policy.hasSpec) await this.#run.recordLate(call, first);
   }
 
   async skipTo(ms: number): Promise<void> {
-    this.runner.runtime!.clock.skipTo(ms);
-    await this.runner.settle();
+    this.#runner.runtime!.clock.skipTo(ms);
+    await this.#runner.settle();
   }
 
   /** Without a spec: makes each lone call that gave up again, once every lease has expired. */
   async repeatGivenUp(calls: readonly ScheduledCall[]): Promise<void> {
-    const { policy } = this.context;
+    const { policy } = this.#context;
     const givenUp = calls.filter((call) => isUndisturbed(call) && policy.isExpected(call));
     for (const call of givenUp.toReversed()) {
       const twin = givenUp.find(({ label, lateRepeat }) => label === call.label && lateRepeat);
       if (twin !== undefined) call.lateRepeat = twin.lateRepeat;
-      else if (this.runner.open.length === 0) call.lateRepeat = await this.repeatLater(call);
+      else if (this.#runner.open.length === 0) call.lateRepeat = await this.#repeatLater(call);
     }
   }
 
   /** Whether a waiting call returns once every lease has expired. */
   async returnsInTime(call: ScheduledCall): Promise<boolean> {
-    const { runner } = this;
+    const runner = this.#runner;
     const { runtime } = runner;
     if (runtime === undefined) return false;
     await this.skipTo(runtime.clock.now + recoveryMs);
@@ -162,14 +165,14 @@ export class RecoveryCheck<S> {
   }
 
   /** Makes a call again once every lease has expired. The run's episodes keep no record of that. */
-  private async repeatLater(call: ScheduledCall): Promise<ScheduledCall> {
-    const { runner } = this;
-    const { calls } = this.run.episode();
+  async #repeatLater(call: ScheduledCall): Promise<ScheduledCall> {
+    const runner = this.#runner;
+    const { calls } = this.#run.episode();
     const callCount = calls.length;
     const eventCount = runner.events.length;
     await this.returnsInTime(call);
-    const repeated = await this.run.callAlone(call.label);
-    await this.recordIfServed(repeated, call);
+    const repeated = await this.#run.callAlone(call.label);
+    await this.#recordIfServed(repeated, call);
     await runner.release([repeated]);
     calls.length = callCount;
     runner.events.length = eventCount;
@@ -182,8 +185,8 @@ export class RecoveryCheck<S> {
    * Stuck code has then been reported, by a gap or by throwing a rejection.
    */
   async isStuck(call: ScheduledCall): Promise<boolean> {
-    const { driver, policy } = this.context;
-    const { runner } = this;
+    const { driver, policy } = this.#context;
+    const runner = this.#runner;
     const { usesStore, skipsStore } = policy.traitsOf(call.label);
     if (policy.usesRealIo || !usesStore || call.storeCalls > 0) return false;
     const isOwnAnswer = !call.isRunning && !(thrownBy(call) instanceof InjectedFault);
@@ -196,15 +199,15 @@ export class RecoveryCheck<S> {
       this.noteStop(call, `${call.name} waits and never returns`);
       return true;
     }
-    this.run.forgetCalls();
-    const repeated = await this.run.callAlone(call.label);
+    this.#run.forgetCalls();
+    const repeated = await this.#run.callAlone(call.label);
     if (repeated.storeCalls > 0) {
-      this.unstuckCall = repeated;
-      await this.recordIfServed(repeated, call);
+      this.#unstuckCall = repeated;
+      await this.#recordIfServed(repeated, call);
       return false;
     }
     const summary = `${call.name} no longer reaches the store, even a day later`;
-    const claimsSuccess = [call, repeated].some((each) => this.claimsSuccess(each));
+    const claimsSuccess = [call, repeated].some((each) => this.#claimsSuccess(each));
     this.hasRejectedStop = policy.mustRecover && !claimsSuccess;
     if (policy.mustRecover || claimsSuccess)
       throw new RejectionError({ kind: 'forbidden', summary });
@@ -213,17 +216,17 @@ export class RecoveryCheck<S> {
   }
 
   noteStop(call: ScheduledCall, summary = `${call.name} was not served`): void {
-    const { policy, excuses } = this.context;
-    excuses.addStop(this.struckAction, summary, policy.declared.recovers === false);
+    const { policy, excuses } = this.#context;
+    excuses.addStop(this.#struckAction, summary, policy.declared.recovers === false);
   }
 
   noteLastingDamage(call: ScheduledCall): void {
-    const { policy, excuses } = this.context;
-    if (policy.declared.recovers === false && !this.claimsSuccess(call)) this.noteStop(call);
-    else excuses.addLastingDamage(policy.actionOf(call.label), this.struckAction);
+    const { policy, excuses } = this.#context;
+    if (policy.declared.recovers === false && !this.#claimsSuccess(call)) this.noteStop(call);
+    else excuses.addLastingDamage(policy.actionOf(call.label), this.#struckAction);
   }
 
-  private claimsSuccess(call: ScheduledCall): boolean {
-    return call.isTaken && !this.context.policy.isExpected(call);
+  #claimsSuccess(call: ScheduledCall): boolean {
+    return call.isTaken && !this.#context.policy.isExpected(call);
   }
 }

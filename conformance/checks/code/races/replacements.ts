@@ -38,8 +38,11 @@ export class Replacements {
   readonly #storeUsers = new Set<string>();
   /** Those that do so more than once in a call. */
   readonly #repeatedStoreUsers = new Set<string>();
+  readonly #binding: { readonly actions: Readonly<Record<string, unknown>> };
 
-  constructor(private readonly binding: { readonly actions: Readonly<Record<string, unknown>> }) {}
+  constructor(binding: { readonly actions: Readonly<Record<string, unknown>> }) {
+    this.#binding = binding;
+  }
 
   /** Undefined if the action replaces nothing. */
   readingOf(action: string): 'restart' | 'restart or code' | undefined {
@@ -57,29 +60,29 @@ export class Replacements {
     if (this.#actions.size === 0) return;
     this.#storeUsers.add(action);
     if (sites.length > 1) this.#repeatedStoreUsers.add(action);
-    if (sites.some((site) => this.isBindingFile(placesOf(site)[0]?.file)))
+    if (sites.some((site) => this.#isBindingFile(placesOf(site)[0]?.file)))
       this.#storeCallers.add(action);
   }
 
   /** A binding may be a plain object, which only the module that exports it gives away. */
-  private isBindingFile(file: string | undefined): boolean {
+  #isBindingFile(file: string | undefined): boolean {
     if (file === undefined) return false;
-    return thread.bindingFiles?.has(file) === true || file === filesLoadedFor(this.binding)[0];
+    return thread.bindingFiles?.has(file) === true || file === filesLoadedFor(this.#binding)[0];
   }
 
   /** Intercepts the replacement of the instances in what `start` has returned. */
   watch(subject: unknown, runningAction: () => RunningAction | undefined): void {
-    const { actions } = originalOf(this.binding);
+    const { actions } = originalOf(this.#binding);
     const onReplacement: OnReplacement = (owner, accessor, spelling) => {
       const running = runningAction();
       const site = captureSite(accessor);
       const [place, caller] = placesOf(site);
-      if (running === undefined || !this.isBindingFile(place?.file)) return;
+      if (running === undefined || !this.#isBindingFile(place?.file)) return;
       const { action, hasReturned } = running;
       this.#actions.add(action);
       const isOtherFunction =
         hasReturned && !mayContinueAt(site, action, actions[action], spelling);
-      if (isOtherFunction || this.isBindingFile(caller?.file) || hasAsyncMethod(owner))
+      if (isOtherFunction || this.#isBindingFile(caller?.file) || hasAsyncMethod(owner))
         this.#indirectActions.add(action);
     };
     if (!isCollection(subject)) return;

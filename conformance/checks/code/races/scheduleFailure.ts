@@ -102,51 +102,57 @@ export const firstDisturbed = <S>(run: ScheduledRun<S>): Episode<S> =>
   run.episodes.find(({ isDisturbed }) => isDisturbed) ?? lastWithCall(run);
 
 class FailureDescriber<S> {
-  private readonly episode: Episode<S>;
-  private readonly disturbed: readonly Episode<S>[];
+  readonly #episode: Episode<S>;
+  readonly #disturbed: readonly Episode<S>[];
+  readonly #context: SearchContext<S>;
+  readonly #run: ScheduledRun<S>;
 
-  constructor(
-    private readonly context: SearchContext<S>,
-    private readonly run: ScheduledRun<S>,
-  ) {
-    this.episode = lastWithCall(run);
-    this.disturbed = run.episodes.filter(({ isDisturbed }) => isDisturbed);
+  constructor(context: SearchContext<S>, run: ScheduledRun<S>) {
+    this.#context = context;
+    this.#run = run;
+    this.#episode = lastWithCall(run);
+    this.#disturbed = run.episodes.filter(({ isDisturbed }) => isDisturbed);
   }
 
   describe(mismatch: Mismatch, saved: SavedSchedule): ReplayFailure {
-    const { episode, disturbed } = this;
-    const { locator } = this.context.driver;
+    const episode = this.#episode;
+    const disturbed = this.#disturbed;
+    const { locator } = this.#context.driver;
     const [start] = episode.starts;
-    const { failing, enabled, ...place } = this.context.policy.rules.describe(start!);
+    const { failing, enabled, ...place } = this.#context.policy.rules.describe(start!);
     const location = { ...place, step: callsTo(start!).length + 1 };
     const cause = disturbed.findLast((each) => each.calls.length > 1) ?? disturbed.at(-1);
     const isPlain = episode.calls.length <= 1 && episode.calls[0]?.fault === undefined;
     const report = isPlain
-      ? this.plainReport(mismatch, {
+      ? this.#plainReport(mismatch, {
           ...location,
           ...(enabled && { enabled }),
           ...(failing && disturbed.length === 0 && { failing }),
         })
-      : { ...this.episodeReport(mismatch), ...locator.label(episode.calls[0]!.label), ...location };
+      : {
+          ...this.#episodeReport(mismatch),
+          ...locator.label(episode.calls[0]!.label),
+          ...location,
+        };
     const hasPrefix = isPlain && cause && (cause !== episode || !episode.isPlain);
-    const prefix = hasPrefix ? `after ${this.eventOf(cause)}, ` : '';
+    const prefix = hasPrefix ? `after ${this.#eventOf(cause)}, ` : '';
     const overlap = isPlain ? cause : episode;
     return {
       ...report,
       summary: prefix + report.summary,
-      ...(overlap && { overlap: this.overlapReport(overlap, !isPlain) }),
-      schedule: { ...saved, ...this.lanesFrom(firstDisturbed(this.run)) },
+      ...(overlap && { overlap: this.#overlapReport(overlap, !isPlain) }),
+      schedule: { ...saved, ...this.#lanesFrom(firstDisturbed(this.#run)) },
     };
   }
 
   /** Describes a failure that is not tied to one episode of the model. */
   describeRun(report: ReplayFailure, saved: SavedSchedule, states: FailureLocation): ReplayFailure {
-    const { locator } = this.context.driver;
-    const first = firstDisturbed(this.run);
+    const { locator } = this.#context.driver;
+    const first = firstDisturbed(this.#run);
     if (first.calls.length === 0) return report;
-    const causes = this.disturbed.map((each) => this.eventOf(each));
+    const causes = this.#disturbed.map((each) => this.#eventOf(each));
     const start = first.starts[0]!;
-    const { failing: _, enabled: __, ...place } = this.context.policy.rules.describe(start);
+    const { failing: _, enabled: __, ...place } = this.#context.policy.rules.describe(start);
     const { orders } = report.overlap ?? {};
     return {
       ...locator.label(first.calls[0]!.label),
@@ -155,42 +161,46 @@ class FailureDescriber<S> {
       ...report,
       step: callsTo(start).length + 1,
       summary: [...causes, report.summary].join(', and '),
-      overlap: { ...this.overlapReport(first, false), ...(orders && { orders }) },
-      schedule: { ...saved, ...this.lanesFrom(first) },
+      overlap: { ...this.#overlapReport(first, false), ...(orders && { orders }) },
+      schedule: { ...saved, ...this.#lanesFrom(first) },
       isSelfCompared: true,
     };
   }
 
   /** What a call returned, if its value counts. */
-  private replyOf(call: ScheduledCall): string | undefined {
-    const reply = this.run.transcript?.replyOf(call);
+  #replyOf(call: ScheduledCall): string | undefined {
+    const reply = this.#run.transcript?.replyOf(call);
     return reply && replyText(reply);
   }
 
   /** A single undisturbed call fails in the same words as in a tour. */
-  private plainReport(mismatch: Mismatch, location: FailureLocation): ReplayFailure {
-    const { driver } = this.context;
-    const [call] = this.episode.calls;
-    const nodes = this.episode.starts.map(({ node }) => node);
+  #plainReport(mismatch: Mismatch, location: FailureLocation): ReplayFailure {
+    const { driver } = this.#context;
+    const [call] = this.#episode.calls;
+    const nodes = this.#episode.starts.map(({ node }) => node);
     const request = call && { label: driver.graph.labels[call.label], choice: call.choice };
     const rejection =
       'rejection' in mismatch
         ? { ...mismatch.rejection, ...request }
-        : this.plainRejection(call!, mismatch.row!);
-    return failureOf(driver.locator, { location, nodes, row: this.run.judge.rowBefore }, rejection);
+        : this.#plainRejection(call!, mismatch.row!);
+    return failureOf(
+      driver.locator,
+      { location, nodes, row: this.#run.judge.rowBefore },
+      rejection,
+    );
   }
 
-  private plainRejection({ label, choice, result }: ScheduledCall, row: Int32Array): RejectedStep {
-    const { driver } = this.context;
+  #plainRejection({ label, choice, result }: ScheduledCall, row: Int32Array): RejectedStep {
+    const { driver } = this.#context;
     const { graph } = driver;
     const { answer } = result as { answer: boolean | string };
     const bound = driver.call(label);
     const performed =
       typeof answer === 'string' ? driver.outcome(bound, answer).label : bound.label;
-    const nodes = this.episode.starts.map(({ node }) => node);
-    const isStateUnchanged = driver.reader.equal(row, this.run.judge.rowBefore, 0);
+    const nodes = this.#episode.starts.map(({ node }) => node);
+    const isStateUnchanged = driver.reader.equal(row, this.#run.judge.rowBefore, 0);
     if (answer === false && isStateUnchanged) {
-      const edge = this.context.policy.edgeOf(label, nodes[0]!);
+      const edge = this.#context.policy.edgeOf(label, nodes[0]!);
       return { ...missingEdge(graph, edge!), refused: [callText(graph, performed)] };
     }
     const isEnabled = edgesOf(driver, nodes, graph.labels.indexOf(performed)).length > 0;
@@ -206,11 +216,11 @@ class FailureDescriber<S> {
     return answer === false ? { ...forbidden, kind: 'mutated', summary } : forbidden;
   }
 
-  private episodeReport(mismatch: Mismatch): ReplayFailure {
-    const { episode } = this;
-    const event = this.eventOf(episode);
+  #episodeReport(mismatch: Mismatch): ReplayFailure {
+    const episode = this.#episode;
+    const event = this.#eventOf(episode);
     if ('rejection' in mismatch) return bareReport(mismatch.rejection, `when ${event}, `);
-    const { locator } = this.context.driver;
+    const { locator } = this.#context.driver;
     const { row } = mismatch;
     const { ends } = episode.linearize();
     const candidates = ends.length > 0 ? ends : episode.linearizeFreely().ends;
@@ -234,8 +244,8 @@ class FailureDescriber<S> {
   }
 
   /** What disturbed an episode, as in `A and B overlapped`. */
-  private eventOf({ calls }: Episode<S>): string {
-    const names = calls.map(({ label }) => this.context.lister.textOf(label));
+  #eventOf({ calls }: Episode<S>): string {
+    const names = calls.map(({ label }) => this.#context.lister.textOf(label));
     if (calls.length > 1) return `${new Intl.ListFormat('en-GB').format(names)} overlapped`;
     const [name = 'a call'] = names;
     const { fault, storeChoices } = calls[0]!;
@@ -246,10 +256,10 @@ class FailureDescriber<S> {
     return `the events of ${name} were reordered`;
   }
 
-  private overlapReport(episode: Episode<S>, hasFailed: boolean): OverlapReport {
-    const { driver, lister } = this.context;
+  #overlapReport(episode: Episode<S>, hasFailed: boolean): OverlapReport {
+    const { driver, lister } = this.#context;
     const { calls } = episode;
-    const gap = this.run.events.find(({ type, call }) => type === 'delay' && calls.includes(call));
+    const gap = this.#run.events.find(({ type, call }) => type === 'delay' && calls.includes(call));
     return {
       step: callsTo(episode.starts[0]!).length + 1,
       calls: calls.map((call) => {
@@ -257,18 +267,18 @@ class FailureDescriber<S> {
         return {
           label: lister.textOf(call.label),
           ...(call.choice !== undefined && { choice: driver.locator.choice(call.choice) }),
-          result: this.replyOf(call) ?? resultText(call),
+          result: this.#replyOf(call) ?? resultText(call),
           ...(after.length > 0 && { after }),
         };
       }),
       ...(gap && { gap: gap.text! }),
-      ...(hasFailed && { orders: this.modelOrders(episode) }),
+      ...(hasFailed && { orders: this.#modelOrders(episode) }),
     };
   }
 
   /** Some orders that the model allows. In each, a call is refused exactly where it is disabled. */
-  private modelOrders({ calls, starts }: Episode<S>): string[] {
-    const { driver, policy } = this.context;
+  #modelOrders({ calls, starts }: Episode<S>): string[] {
+    const { driver, policy } = this.#context;
     const orders = new Set<string>();
     const extend = (node: number, left: readonly ScheduledCall[], texts: string[]): void => {
       if (left.length === 0) orders.add(texts.join(', then '));
@@ -277,7 +287,7 @@ class FailureDescriber<S> {
           continue;
         const rest = left.filter((each) => each !== call);
         const edge = policy.edgeOf(call.label, node);
-        const name = this.laneLabel(call);
+        const name = this.#laneLabel(call);
         if (edge === undefined) extend(node, rest, [...texts, `${name} refused`]);
         else extend(driver.graph.edgeTarget[edge]!, rest, [...texts, name]);
       }
@@ -286,16 +296,16 @@ class FailureDescriber<S> {
     return [...orders];
   }
 
-  private laneLabel({ label, choice }: ScheduledCall): string {
-    const { driver, lister } = this.context;
+  #laneLabel({ label, choice }: ScheduledCall): string {
+    const { driver, lister } = this.#context;
     return (
       lister.textOf(label) + (choice === undefined ? '' : ` with ${driver.locator.choice(choice)}`)
     );
   }
 
   /** The lanes from `first` to the wrong episode. Their steps are numbered after the path to it. */
-  private lanesFrom(first: Episode<S>): Pick<ScheduleReport, 'lanes' | 'events' | 'wrongAt'> {
-    const { episodes, events: all } = this.run;
+  #lanesFrom(first: Episode<S>): Pick<ScheduleReport, 'lanes' | 'events' | 'wrongAt'> {
+    const { episodes, events: all } = this.#run;
     const end = episodes.findLastIndex((each) => each.calls.some(({ isWrong }) => isWrong)) + 1;
     const start = episodes.indexOf(first);
     const calls = episodes
@@ -314,17 +324,17 @@ class FailureDescriber<S> {
         [step, running] = [step + 1, call];
       if (isPromptReply && held!.details.waitsFor === undefined) continue;
       const crashed = type === 'crash' ? calls.filter(({ fault }) => fault === 'crash') : [call];
-      const isRetry = this.run.transcript?.segments.some(({ retries }) => retries.includes(call));
+      const isRetry = this.#run.transcript?.segments.some(({ retries }) => retries.includes(call));
       const text =
-        type === 'return' ? this.replyOf(call) : type === 'begin' && isRetry && 'is retried';
+        type === 'return' ? this.#replyOf(call) : type === 'begin' && isRetry && 'is retried';
       const details = { ...describeEvent(event), ...(text && { text }) };
       if (held?.pause.kind === 'before' && overtaken.has(held.details))
         details.result = `(not yet committed) ${details.result ?? ''}`.trim();
       for (const each of crashed) events.push({ step, lane: calls.indexOf(each), ...details });
     }
     const lanes = calls.map((call) => ({
-      label: this.laneLabel(call),
-      result: this.replyOf(call) ?? resultText(call),
+      label: this.#laneLabel(call),
+      result: this.#replyOf(call) ?? resultText(call),
     }));
     const wrongAt = events.findLastIndex(({ lane }) => calls[lane]!.isWrong);
     return { lanes, events, wrongAt: wrongAt < 0 ? Math.max(0, events.length - 1) : wrongAt };

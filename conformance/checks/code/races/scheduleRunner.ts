@@ -92,9 +92,9 @@ export class ScheduleRunner<S> {
   hasFallibleCall = false;
   /** How many runs ended in a state that could not be compared with the model, by reason. */
   readonly unchecked = new Map<string, number>();
-  private hasStopHung = false;
-  private readonly assumptions: StoreAssumptions<S>;
-  private readonly startChoices: readonly (Choice & { readonly node: number })[];
+  #hasStopHung = false;
+  readonly #assumptions: StoreAssumptions<S>;
+  readonly #startChoices: readonly (Choice & { readonly node: number })[];
 
   constructor(readonly driver: RunningDriver<S>) {
     const policy = new SchedulePolicy(driver);
@@ -116,10 +116,10 @@ export class ScheduleRunner<S> {
       hasPlainStore: false,
     };
     this.sequential = new SequentialModel(this.context, (...request) =>
-      this.runSequence(...request),
+      this.#runSequence(...request),
     );
-    this.assumptions = new StoreAssumptions(this.context, this.sequential);
-    this.startChoices = policy.rules.starts.map((node) => {
+    this.#assumptions = new StoreAssumptions(this.context, this.sequential);
+    this.#startChoices = policy.rules.starts.map((node) => {
       const state = Object.entries(driver.locator.state(node));
       const id = `start with ${state.map(([name, value]) => `${name} = ${value}`).join(', ')}`;
       return { id, actor: '', kind: 'start', cost: noCost, rank: 0, node };
@@ -138,10 +138,10 @@ export class ScheduleRunner<S> {
 
   async run(scheduler: Scheduler, seed: number, options: RunOptions = {}): Promise<RunResult<S>> {
     const runWith = (each: Scheduler): Promise<RunResult<S>> =>
-      this.runAndProbe(each, seed, options);
+      this.#runAndProbe(each, seed, options);
     const result = await runWith(scheduler);
     const { calls, runs, disturbedRuns } = this;
-    const reviewed = await this.assumptions.review(result, runWith, options.isDetailed === true);
+    const reviewed = await this.#assumptions.review(result, runWith, options.isDetailed === true);
     // Neither the review nor the diagnosis of a failure that it excuses may shorten the search.
     Object.assign(this, { calls, runs, disturbedRuns });
     if (reviewed.failure === undefined && result.failure !== undefined)
@@ -150,16 +150,16 @@ export class ScheduleRunner<S> {
   }
 
   /** A fake store may lack a rollback, or keep only other callbacks out of a callback. */
-  private async runAndProbe(
+  async #runAndProbe(
     scheduler: Scheduler,
     seed: number,
     options: RunOptions,
   ): Promise<RunResult<S>> {
-    const result = await this.judge(scheduler, seed, options);
+    const result = await this.#judge(scheduler, seed, options);
     const { run, failure } = result;
     if (!failure || !run?.events.some(({ held }) => held && enclosingCall(held))) return result;
     const again = new ReplayScheduler(result.schedule.decisions);
-    const probed = run.intrudedMethod ? await this.runOnce(again, seed, { probes: true }) : result;
+    const probed = run.intrudedMethod ? await this.#runOnce(again, seed, { probes: true }) : result;
     const name = probed.run?.intrudedMethod;
     if (name === undefined) return { ...result, failure: withHint(failure, isolationHint) };
     const text = `a bug, unless ${name} is atomic in the real store: ${failure.summary}`;
@@ -167,12 +167,12 @@ export class ScheduleRunner<S> {
     return { ...result, failure: undefined };
   }
 
-  private async judge(scheduler: Scheduler, seed: number, options: RunOptions) {
-    const result = await this.runOnce(scheduler, seed, options);
+  async #judge(scheduler: Scheduler, seed: number, options: RunOptions) {
+    const result = await this.#runOnce(scheduler, seed, options);
     const { run, failure, schedule } = result;
     const { policy } = this.context;
     if (run?.transcript !== undefined && (failure === undefined || !policy.hasSpec))
-      return this.judgeSequentially(result, run, options);
+      return this.#judgeSequentially(result, run, options);
     const faulty = run?.episode.calls.find(({ fault }) => fault !== undefined);
     if (failure?.kind !== 'forbidden' || faulty === undefined || policy.expectsFaults)
       return result;
@@ -181,15 +181,15 @@ export class ScheduleRunner<S> {
     const watchedAction = policy.actionOf(faulty.label);
     const faultless = schedule.decisions.filter((each) => !isFault(each));
     for (const decisions of [faultless, schedule.decisions])
-      await this.runOnce(new ReplayScheduler(decisions), seed, { watchedAction });
+      await this.#runOnce(new ReplayScheduler(decisions), seed, { watchedAction });
     if (policy.observed.memoryColumns.size === known) return result;
-    return this.runOnce(new ReplayScheduler(schedule.decisions), seed, options);
+    return this.#runOnce(new ReplayScheduler(schedule.decisions), seed, options);
   }
 
   /** Whether the sequential runs still teach the policy how each action behaves. */
   isCalibrating = false;
 
-  private async runSequence(
+  async #runSequence(
     labels: readonly number[],
     seed: number,
     observedAfter: ReadonlySet<number>,
@@ -197,7 +197,7 @@ export class ScheduleRunner<S> {
   ): Promise<Transcript> {
     const script = labels.map((label) => this.context.lister.textOf(label));
     const options = { script, observedAfter, startTimesMs, learnsTraits: this.isCalibrating };
-    const result = await this.runOnce(inOrder, seed, options);
+    const result = await this.#runOnce(inOrder, seed, options);
     this.runs -= 1;
     if (result.failure !== undefined) throw new SequentialFailure(result);
     if (result.run?.transcript?.segments.length !== labels.length)
@@ -205,7 +205,7 @@ export class ScheduleRunner<S> {
     return result.run.transcript;
   }
 
-  private async judgeSequentially(
+  async #judgeSequentially(
     result: RunResult<S>,
     run: ScheduledRun<S>,
     { isDetailed }: RunOptions,
@@ -224,10 +224,10 @@ export class ScheduleRunner<S> {
       const isLockedOut = report !== undefined && sequential.isLockedOut(retries);
       const struck =
         transcript.calls.find(({ fault }) => fault !== undefined) ?? retries[0] ?? waitingRetry;
-      if (report === 'bound') this.countUnchecked('bound');
+      if (report === 'bound') this.#countUnchecked('bound');
       else if (isLockedOut || (waitingRetry !== undefined && report !== undefined))
         context.excuses.addHalfDone(policy.actionOf(struck!.label));
-      else if (run.judge.isLockedByCrash) this.countUnchecked('retry');
+      else if (run.judge.isLockedByCrash) this.#countUnchecked('retry');
       else if (report !== undefined && !(await sequential.excusesStop(transcript, schedule.seed)))
         mismatch = { report };
       if (mismatch === undefined) return result;
@@ -243,25 +243,21 @@ export class ScheduleRunner<S> {
     } catch (error) {
       if (error instanceof SequentialFailure) return (error as SequentialFailure<S>).result;
       if (!(error instanceof RunEnded)) throw error;
-      if (!driver.isStopped) this.countUnchecked('bound');
+      if (!driver.isStopped) this.#countUnchecked('bound');
       return result;
     }
   }
 
-  private countUnchecked(reason: string): void {
+  #countUnchecked(reason: string): void {
     this.unchecked.set(reason, (this.unchecked.get(reason) ?? 0) + 1);
   }
 
-  private async runOnce(
-    chooser: Scheduler,
-    seed: number,
-    options: RunOptions,
-  ): Promise<RunResult<S>> {
+  async #runOnce(chooser: Scheduler, seed: number, options: RunOptions): Promise<RunResult<S>> {
     const { context, driver } = this;
     const scheduler = new RecordingScheduler(chooser);
     const schedule: SavedSchedule = { seed, decisions: scheduler.decisions };
     if (context.policy.hasSpec) schedule.setOrder = 'sorted';
-    const [fallback, ...others] = this.startChoices;
+    const [fallback, ...others] = this.#startChoices;
     const { node } = scheduler.pick({ fallback, alternatives: () => others }) ?? fallback!;
     let run: ScheduledRun<S> | undefined;
     const noteConditions = (): void => {
@@ -276,7 +272,7 @@ export class ScheduleRunner<S> {
         return scheduleFailure(context, started, { rejection }, schedule);
       });
       await started.run();
-      if (this.hasStopHung && !started.isOrderly) session.instance.stopPatienceMs = stopPatienceMs;
+      if (this.#hasStopHung && !started.isOrderly) session.instance.stopPatienceMs = stopPatienceMs;
     };
     const executed = await runAsOrigin(() => driver.execute(node, steer, seed));
     noteConditions();
@@ -289,11 +285,11 @@ export class ScheduleRunner<S> {
     const { mismatch, unchecked } = run?.judge ?? {};
     if (mismatch !== undefined)
       return { schedule, run, failure: scheduleFailure(context, run!, mismatch, schedule) };
-    if (unchecked !== undefined) this.countUnchecked(unchecked);
+    if (unchecked !== undefined) this.#countUnchecked(unchecked);
     const { failure } = executed;
     if (failure === undefined) return { schedule, run, failure };
     if (run !== undefined && !run.isOrderly) {
-      this.hasStopHung ||= failure.kind === 'no-answer' && !context.policy.usesRealIo;
+      this.#hasStopHung ||= failure.kind === 'no-answer' && !context.policy.usesRealIo;
       return { schedule, run, failure: undefined };
     }
     const { failing: _, ...outsideSchedule } = failure;
@@ -337,7 +333,7 @@ export class ScheduleRunner<S> {
       return { ...found, failure: driver.isStopped ? failure : withNotReproducedHint(failure) };
     for (let size = Infinity; sizeOf(best) < size;) {
       size = sizeOf(best);
-      await shrinker.adoptFirstFailing(this.onShortestPaths(best));
+      await shrinker.adoptFirstFailing(this.#onShortestPaths(best));
       await shrinker.dropSteps(
         (decisions) => decisions.length,
         (decisions, from, count) => decisions.toSpliced(from, count),
@@ -349,7 +345,7 @@ export class ScheduleRunner<S> {
         ),
       );
       if (sizeOf(best) < size) continue;
-      for await (const result of this.withoutOneCall(best, patienceMs))
+      for await (const result of this.#withoutOneCall(best, patienceMs))
         if (result.failure && (await shrinker.adoptIfFailing(result.schedule.decisions))) break;
     }
     const detailed = await follow(shrinker.best, true);
@@ -361,7 +357,7 @@ export class ScheduleRunner<S> {
    * Runs the last episode without each of its calls in turn, with one preemption at any point.
    * Fewer calls may fail only if they stall elsewhere, which dropping decisions cannot bring about.
    */
-  private async *withoutOneCall(
+  async *#withoutOneCall(
     { run, schedule }: RunResult<S>,
     patienceMs: number | undefined,
   ): AsyncGenerator<RunResult<S>> {
@@ -382,7 +378,7 @@ export class ScheduleRunner<S> {
   }
 
   /** For each episode, the schedule with the model's shortest path in place of all earlier calls. */
-  private *onShortestPaths({ run, schedule }: RunResult<S>): Generator<Decision[]> {
+  *#onShortestPaths({ run, schedule }: RunResult<S>): Generator<Decision[]> {
     const { driver, lister } = this.context;
     const beginnings = schedule.decisions.flatMap(({ insteadOf }, i) => (insteadOf ? [] : [i]));
     const episodes = run!.episodes.filter(({ calls }) => calls.length > 0);

@@ -45,20 +45,22 @@ export class ScheduleTriage<S> {
   count = 0;
   /** Once a call is known to hang, the search no longer waits the whole time limit for each. */
   runOptions: RunOptions = {};
-  private readonly bugBySighting = new Map<string, ReplayFailure>();
-  private readonly bugByWindow = new Map<string, ReplayFailure>();
-  private readonly failureBySequence = new Map<string, RunResult<S> | undefined>();
-  private diagnoses = 0;
+  readonly #bugBySighting = new Map<string, ReplayFailure>();
+  readonly #bugByWindow = new Map<string, ReplayFailure>();
+  readonly #failureBySequence = new Map<string, RunResult<S> | undefined>();
+  #diagnoses = 0;
   /** Failing runs have a budget of their own, as large as that of the search. */
-  private refundableCalls: number;
+  #refundableCalls: number;
+  readonly #runner: ScheduleRunner<S>;
+  readonly #distinct: DistinctFailures;
+  readonly #settings: ReplaySettings;
 
-  constructor(
-    private readonly runner: ScheduleRunner<S>,
-    private readonly distinct: DistinctFailures,
-    private readonly settings: ReplaySettings,
-  ) {
+  constructor(runner: ScheduleRunner<S>, distinct: DistinctFailures, settings: ReplaySettings) {
+    this.#runner = runner;
+    this.#distinct = distinct;
+    this.#settings = settings;
     const { graph } = runner.driver;
-    this.refundableCalls = settings.steps;
+    this.#refundableCalls = settings.steps;
     for (const name of wordsOf(graph.labels.flatMap((label) => argumentTexts(graph, label))))
       distinct.names.add(name);
   }
@@ -68,18 +70,18 @@ export class ScheduleTriage<S> {
    * `waiver` is given if the run has repeated its schedule.
    */
   async absorb(result: RunResult<S>, options: RunOptions, waiver?: Waiver): Promise<RunResult<S>> {
-    const { runner, settings } = this;
+    const runner = this.#runner;
     if (result.failure?.schedule === undefined) return result;
     const { calls, runs, disturbedRuns } = runner;
     const startedAt = performance.now();
     // A saved schedule is the subject of its run, so the failures of the calibration are not.
-    if (settings.schedules === undefined || options.learnsTraits !== true) {
+    if (this.#settings.schedules === undefined || options.learnsTraits !== true) {
       this.count += 1;
-      const isAsSaved = waiver && this.distinct.waivers!.isAsSaved(waiver, result.failure);
-      await this.record(result, isAsSaved ? waiver : undefined);
+      const isAsSaved = waiver && this.#distinct.waivers!.isAsSaved(waiver, result.failure);
+      await this.#record(result, isAsSaved ? waiver : undefined);
     }
-    const refund = Math.min(this.refundableCalls, result.run!.callCount);
-    this.refundableCalls -= refund;
+    const refund = Math.min(this.#refundableCalls, result.run!.callCount);
+    this.#refundableCalls -= refund;
     runner.calls = calls - refund - (result.judgingCalls ?? 0);
     runner.runs = runs;
     runner.disturbedRuns = disturbedRuns;
@@ -89,70 +91,70 @@ export class ScheduleTriage<S> {
 
   /** Whether a failure is a known bug, or also occurs without its overlaps and faults. */
   async hasOtherCause(found: RunResult<S>): Promise<boolean> {
-    if (this.knownBug(found) !== undefined) return true;
-    if ((await this.sequentialCause(found)) !== undefined) return true;
-    const { calls, runs, disturbedRuns } = this.runner;
+    if (this.#knownBug(found) !== undefined) return true;
+    if ((await this.#sequentialCause(found)) !== undefined) return true;
+    const { calls, runs, disturbedRuns } = this.#runner;
     const startedAt = performance.now();
-    await this.sightKnownRaces(found);
-    Object.assign(this.runner, { calls, runs, disturbedRuns });
+    await this.#sightKnownRaces(found);
+    Object.assign(this.#runner, { calls, runs, disturbedRuns });
     this.spentMs += performance.now() - startedAt;
-    return this.knownBug(found) !== undefined;
+    return this.#knownBug(found) !== undefined;
   }
 
   /** Attributes the new effects of a failure to the known bugs that have their windows. */
-  private async sightKnownRaces(found: RunResult<S>): Promise<void> {
-    const mayBeKnown = this.bugByWindow.size > 0 && found.failure!.schedule !== undefined;
+  async #sightKnownRaces(found: RunResult<S>): Promise<void> {
+    const mayBeKnown = this.#bugByWindow.size > 0 && found.failure!.schedule !== undefined;
     // A hang or an exception has a name of its own, whatever its window.
-    if (!mayBeKnown || !isWrongValue(found.failure!) || this.diagnoses >= diagnosesMax) return;
-    this.diagnoses += 1;
-    for (const { name, sightings } of await this.racesOf(await this.shrinkRace(found))) {
-      const bug = this.bugByWindow.get(name);
+    if (!mayBeKnown || !isWrongValue(found.failure!) || this.#diagnoses >= diagnosesMax) return;
+    this.#diagnoses += 1;
+    for (const { name, sightings } of await this.#racesOf(await this.#shrinkRace(found))) {
+      const bug = this.#bugByWindow.get(name);
       if (bug === undefined) continue;
-      for (const sighting of sightings) this.bugBySighting.set(sighting, bug);
+      for (const sighting of sightings) this.#bugBySighting.set(sighting, bug);
     }
   }
 
-  private async record(found: RunResult<S>, waiver: Waiver | undefined): Promise<void> {
-    const { distinct } = this;
-    const known = this.knownBug(found);
+  async #record(found: RunResult<S>, waiver: Waiver | undefined): Promise<void> {
+    const distinct = this.#distinct;
+    const known = this.#knownBug(found);
     if (known !== undefined) {
       // Two waivers may list the same race.
       if (waiver && distinct.waivers!.covers(known))
         distinct.waivers!.addWindow(waiver, known.symptoms!.join());
       return distinct.add(known);
     }
-    const sequential = await this.sequentialCause(found);
-    if (sequential !== undefined) return this.recordSequential(sequential);
-    if (this.diagnoses >= diagnosesMax || distinct.isFull) {
+    const sequential = await this.#sequentialCause(found);
+    if (sequential !== undefined) return this.#recordSequential(sequential);
+    if (this.#diagnoses >= diagnosesMax || distinct.isFull) {
       distinct.unsorted += 1;
       return;
     }
-    this.diagnoses += 1;
-    if (!(await this.isConfirmed(found))) return;
-    const effects = this.newEffects(found);
+    this.#diagnoses += 1;
+    if (!(await this.#isConfirmed(found))) return;
+    const effects = this.#newEffects(found);
     const waive = (effect: string, name: string): void => {
       if (waiver && effects.includes(effect)) distinct.waivers!.addWindow(waiver, name);
     };
-    await this.recordRace(await this.shrinkRace(found), stepCountOf(found.failure!), waive);
+    await this.#recordRace(await this.#shrinkRace(found), stepCountOf(found.failure!), waive);
   }
 
   /** Shrinks a failure as long as it is a race, and keeps one of its new effects. */
-  private async shrinkRace(found: RunResult<S>): Promise<RunResult<S>> {
-    const effects = this.newEffects(found);
-    const shrunk = await this.runner.shrink(
+  async #shrinkRace(found: RunResult<S>): Promise<RunResult<S>> {
+    const effects = this.#newEffects(found);
+    const shrunk = await this.#runner.shrink(
       found,
       found.failure!,
       async (each) =>
-        this.newEffects(each).some((effect) => effects.includes(effect)) &&
-        (await this.sequentialCause(each)) === undefined,
+        this.#newEffects(each).some((effect) => effects.includes(effect)) &&
+        (await this.#sequentialCause(each)) === undefined,
     );
-    const isUsable = shrunk.failure.schedule !== undefined && this.newEffects(shrunk).length > 0;
+    const isUsable = shrunk.failure.schedule !== undefined && this.#newEffects(shrunk).length > 0;
     return isUsable ? shrunk : found;
   }
 
   /** A hang that was found with little patience may be a call that is only slow. */
-  private async isConfirmed({ failure, schedule }: RunResult<S>): Promise<boolean> {
-    const { runner } = this;
+  async #isConfirmed({ failure, schedule }: RunResult<S>): Promise<boolean> {
+    const runner = this.#runner;
     if (failure!.kind !== 'no-answer' || runner.context.policy.usesRealIo) return true;
     const wasPatient = this.runOptions.patienceMs === undefined;
     const again = new ReplayScheduler(schedule.decisions);
@@ -161,93 +163,91 @@ export class ScheduleTriage<S> {
     return isHang;
   }
 
-  private async recordSequential(found: RunResult<S>): Promise<void> {
-    const { distinct, runner } = this;
+  async #recordSequential(found: RunResult<S>): Promise<void> {
+    const distinct = this.#distinct;
+    const runner = this.#runner;
     const failure = found.failure!;
     const needsPatience = !distinct.has(failure) || this.runOptions.patienceMs === undefined;
-    if (needsPatience && !(await this.isConfirmed(found))) return;
-    distinct.add(this.saved(failure));
+    if (needsPatience && !(await this.#isConfirmed(found))) return;
+    distinct.add(this.#saved(failure));
     await distinct.shrinkNew(async () => {
       const isAlike = (each: RunResult<S>): boolean => distinct.areAlike(each.failure!, failure);
       const shrunk = await runner.shrink(found, failure, isAlike);
-      return this.saved(shrunk.failure, shrunk.foundSteps);
+      return this.#saved(shrunk.failure, shrunk.foundSteps);
     });
   }
 
   /** `onWindow` receives the name of each new race before it is recorded. */
-  private async recordRace(
+  async #recordRace(
     shrunk: RunResult<S>,
     foundSteps: number,
     onWindow: (effect: string, name: string) => void,
   ): Promise<void> {
     const bugByExample = new Map<RunResult<S>, ReplayFailure>();
-    for (const { effect, name, sightings, example } of await this.racesOf(shrunk)) {
-      let bug = this.bugByWindow.get(name) ?? this.bugAt(sightings) ?? bugByExample.get(example);
+    for (const { effect, name, sightings, example } of await this.#racesOf(shrunk)) {
+      let bug = this.#bugByWindow.get(name) ?? this.#bugAt(sightings) ?? bugByExample.get(example);
       if (bug === undefined) {
         const { seed, decisions } = example.schedule;
-        const detailed = example === shrunk ? shrunk : await this.follow(seed, decisions, true);
-        const { failure } = this.effectsOf(detailed).includes(effect) ? detailed : example;
-        bug = { ...this.saved(failure!, foundSteps), symptoms: [name] };
+        const detailed = example === shrunk ? shrunk : await this.#follow(seed, decisions, true);
+        const { failure } = this.#effectsOf(detailed).includes(effect) ? detailed : example;
+        bug = { ...this.#saved(failure!, foundSteps), symptoms: [name] };
         onWindow(effect, name);
       }
-      if (![...bugByExample.values()].includes(bug)) this.distinct.add(bug);
+      if (![...bugByExample.values()].includes(bug)) this.#distinct.add(bug);
       bugByExample.set(example, bug);
-      this.bugByWindow.set(name, bug);
-      for (const sighting of sightings) this.bugBySighting.set(sighting, bug);
+      this.#bugByWindow.set(name, bug);
+      for (const sighting of sightings) this.#bugBySighting.set(sighting, bug);
     }
-    await this.distinct.shrinkNew(async (failure) => failure);
+    await this.#distinct.shrinkNew(async (failure) => failure);
   }
 
   /** Traces each new effect of a shrunk schedule to its window. */
-  private async racesOf(shrunk: RunResult<S>): Promise<Race<S>[]> {
+  async #racesOf(shrunk: RunResult<S>): Promise<Race<S>[]> {
     const { seed, decisions } = shrunk.schedule;
     const disturbance = decisiveOf(shrunk.run!.disturbances)!;
-    const action = this.runner.context.policy.actionOf(disturbance.call.label);
-    const follow = this.follow.bind(this, seed);
+    const action = this.#runner.context.policy.actionOf(disturbance.call.label);
+    const follow = this.#follow.bind(this, seed);
     const isSlow = shrunk.failure!.kind === 'no-answer' && this.runOptions.patienceMs === undefined;
-    const isFixed = isSlow || this.runner.driver.isStopped || this.settings.schedules !== undefined;
+    const isFixed =
+      isSlow || this.#runner.driver.isStopped || this.#settings.schedules !== undefined;
     const interruptions = isFixed ? [] : await interruptEverywhere(decisions, disturbance, follow);
     const middle = interruptions.findIndex(({ held }) => held.place === disturbance.held!.place);
-    return this.newEffects(shrunk).map((effect) => {
-      const shows = (result: RunResult<S>): boolean => this.effectsOf(result).includes(effect);
+    return this.#newEffects(shrunk).map((effect) => {
+      const shows = (result: RunResult<S>): boolean => this.#effectsOf(result).includes(effect);
       const window = windowAround(interruptions, middle, ({ result }) => shows(result));
       const place =
         window.length === 0
-          ? `${this.overlappingActions(shrunk).join()} ${effect}`
+          ? `${this.#overlappingActions(shrunk).join()} ${effect}`
           : windowName(action, window[0]!.held, window.at(-1)!.held);
       // An exception or a hang is never taken for a wrong value that has the same window.
       const name = `${kindOf(disturbance)} ${place} ${isWrongValue(shrunk.failure!) ? '' : effect}`;
       const sightings = [disturbance, ...window.map(({ held }) => ({ ...disturbance, held }))].map(
-        (each) => this.sightingOf(each, effect),
+        (each) => this.#sightingOf(each, effect),
       );
       // Where two windows overlap, a schedule shows both bugs. Another may show this one alone.
       const example = window
         .map(({ result }) => result)
         .filter(shows)
-        .reduce((a, b) => (this.effectsOf(b).length < this.effectsOf(a).length ? b : a), shrunk);
+        .reduce((a, b) => (this.#effectsOf(b).length < this.#effectsOf(a).length ? b : a), shrunk);
       return { effect, name, sightings, example };
     });
   }
 
-  private follow(
-    seed: number,
-    decisions: readonly Decision[],
-    isDetailed = false,
-  ): Promise<RunResult<S>> {
+  #follow(seed: number, decisions: readonly Decision[], isDetailed = false): Promise<RunResult<S>> {
     const options = { ...this.runOptions, isDetailed };
-    return this.runner.run(new ReplayScheduler(decisions), seed, options);
+    return this.#runner.run(new ReplayScheduler(decisions), seed, options);
   }
 
-  private saved({ failing: _, ...failure }: ReplayFailure, foundSteps?: number): ReplayFailure {
+  #saved({ failing: _, ...failure }: ReplayFailure, foundSteps?: number): ReplayFailure {
     if (failure.schedule === undefined) return failure;
-    const trace = serializeSchedule(this.runner.driver.binding.name, failure);
+    const trace = serializeSchedule(this.#runner.driver.binding.name, failure);
     const steps = stepCountOf(failure);
     return { ...failure, trace, steps, foundSteps: foundSteps ?? steps };
   }
 
   /** A failing run of the same calls without overlaps and faults. Their bug is then no race. */
-  private async sequentialCause(found: RunResult<S>): Promise<RunResult<S> | undefined> {
-    const { lister, policy } = this.runner.context;
+  async #sequentialCause(found: RunResult<S>): Promise<RunResult<S> | undefined> {
+    const { lister, policy } = this.#runner.context;
     const { disturbances, episodes } = found.run!;
     if (disturbances.length === 0) return found;
     if (!policy.hasSpec) return undefined;
@@ -260,18 +260,18 @@ export class ScheduleTriage<S> {
     for (const order of last.length > permutedCallsMax ? [last] : permutations(last)) {
       const sequence = [...start, ...calls.flat(), ...order];
       const key = JSON.stringify(sequence);
-      if (!this.failureBySequence.has(key)) {
-        const result = await this.runner.run(new ReplayScheduler(sequence), seed, this.runOptions);
-        this.failureBySequence.set(key, result.failure?.schedule && result);
+      if (!this.#failureBySequence.has(key)) {
+        const result = await this.#runner.run(new ReplayScheduler(sequence), seed, this.runOptions);
+        this.#failureBySequence.set(key, result.failure?.schedule && result);
       }
-      const failed = this.failureBySequence.get(key);
+      const failed = this.#failureBySequence.get(key);
       if (failed !== undefined) return failed;
     }
     return undefined;
   }
 
-  private effectsOf({ failure, run }: RunResult<S>): string[] {
-    const { names } = this.distinct;
+  #effectsOf({ failure, run }: RunResult<S>): string[] {
+    const { names } = this.#distinct;
     if (failure?.schedule === undefined) return [];
     if (!isWrongValue(failure)) return [errorSymptom(failure, names)];
     const places = wrongPlaces(failure, names);
@@ -279,34 +279,34 @@ export class ScheduleTriage<S> {
     return hasWrongResult || places.length === 0 ? [...places, 'a result'] : places;
   }
 
-  private newEffects(result: RunResult<S>): string[] {
-    return this.effectsOf(result).filter((effect) => !this.bugBehind(result, effect));
+  #newEffects(result: RunResult<S>): string[] {
+    return this.#effectsOf(result).filter((effect) => !this.#bugBehind(result, effect));
   }
 
   /** Undefined unless known bugs explain every effect. */
-  private knownBug(result: RunResult<S>): ReplayFailure | undefined {
-    const bugs = this.effectsOf(result).map((effect) => this.bugBehind(result, effect));
+  #knownBug(result: RunResult<S>): ReplayFailure | undefined {
+    const bugs = this.#effectsOf(result).map((effect) => this.#bugBehind(result, effect));
     return bugs.includes(undefined) ? undefined : bugs[0];
   }
 
-  private bugBehind({ run }: RunResult<S>, effect: string): ReplayFailure | undefined {
-    return this.bugAt(run!.disturbances.map((each) => this.sightingOf(each, effect)));
+  #bugBehind({ run }: RunResult<S>, effect: string): ReplayFailure | undefined {
+    return this.#bugAt(run!.disturbances.map((each) => this.#sightingOf(each, effect)));
   }
 
-  private bugAt(sightings: readonly string[]): ReplayFailure | undefined {
-    return sightings.map((each) => this.bugBySighting.get(each)).find((bug) => bug !== undefined);
+  #bugAt(sightings: readonly string[]): ReplayFailure | undefined {
+    return sightings.map((each) => this.#bugBySighting.get(each)).find((bug) => bug !== undefined);
   }
 
-  private sightingOf(disturbance: Disturbance, effect: string): string {
+  #sightingOf(disturbance: Disturbance, effect: string): string {
     const { call, held } = disturbance;
-    const action = this.runner.context.policy.actionOf(call.label);
+    const action = this.#runner.context.policy.actionOf(call.label);
     return [kindOf(disturbance), action, held?.place, held?.statement, effect].join(' ');
   }
 
-  private overlappingActions({ run }: RunResult<S>): string[] {
+  #overlappingActions({ run }: RunResult<S>): string[] {
     const { call } = decisiveOf(run!.disturbances)!;
     const { calls } = run!.episodes.find((episode) => episode.calls.includes(call))!;
-    const { policy } = this.runner.context;
+    const { policy } = this.#runner.context;
     return [...new Set(calls.map(({ label }) => policy.actionOf(label)))].sort();
   }
 }

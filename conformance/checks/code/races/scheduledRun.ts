@@ -110,9 +110,9 @@ export class ScheduledRun<S> {
   /** No calls have overlapped, and there has been no preemption or fault. */
   isSequential = true;
   readonly judge: EpisodeJudge<S>;
-  private readonly runner: CallRunner<S>;
-  private readonly watchMemory: MemoryWatch | undefined;
-  private preemptions = 0;
+  readonly #runner: CallRunner<S>;
+  readonly #watchMemory: MemoryWatch | undefined;
+  #preemptions = 0;
   faults = 0;
   hasCrashed = false;
   /** The call that got a fault which the binding does not promise to survive. */
@@ -123,27 +123,31 @@ export class ScheduledRun<S> {
   hasDeferredWork = false;
   /** The store method whose callback met a fault, or a plain store call of another call. */
   intrudedMethod: string | undefined;
+  readonly #context: SearchContext<S>;
+  readonly #session: Session<S>;
 
   constructor(
-    private readonly context: SearchContext<S>,
-    private readonly session: Session<S>,
+    context: SearchContext<S>,
+    session: Session<S>,
     readonly scheduler: RecordingScheduler,
     readonly options: RunOptions,
   ) {
+    this.#context = context;
+    this.#session = session;
     const { patienceMs = context.driver.binding.stepMs ?? defaultStepMs, isDetailed } = options;
-    const wantsCallSites = isDetailed === true || this.findsRestarts;
-    this.runner = new CallRunner(session, context.policy, patienceMs, wantsCallSites);
-    if (options.observedAfter !== undefined) this.runner.endPreemptions();
-    if (this.findsRestarts) watchReplacements(context.policy, this.runner);
-    const { runtime } = this.runner;
+    const wantsCallSites = isDetailed === true || this.#findsRestarts;
+    this.#runner = new CallRunner(session, context.policy, patienceMs, wantsCallSites);
+    if (options.observedAfter !== undefined) this.#runner.endPreemptions();
+    if (this.#findsRestarts) watchReplacements(context.policy, this.#runner);
+    const { runtime } = this.#runner;
     runtime?.requestTime.beginSchedule(context.policy.timesRequests);
-    this.judge = new EpisodeJudge(context, this.runner, this);
+    this.judge = new EpisodeJudge(context, this.#runner, this);
     if (options.watchedAction !== undefined)
-      this.watchMemory = watchMemory(context.policy, this.runner, options.watchedAction);
+      this.#watchMemory = watchMemory(context.policy, this.#runner, options.watchedAction);
   }
 
-  private get findsRestarts(): boolean {
-    return this.options.learnsTraits === true && this.context.policy.declared.except === undefined;
+  get #findsRestarts(): boolean {
+    return this.options.learnsTraits === true && this.#context.policy.declared.except === undefined;
   }
 
   get episodes(): readonly Episode<S>[] {
@@ -159,7 +163,7 @@ export class ScheduledRun<S> {
   }
 
   get events(): readonly RunEvent[] {
-    return this.runner.events;
+    return this.#runner.events;
   }
 
   get calls(): ScheduledCall[] {
@@ -172,13 +176,13 @@ export class ScheduledRun<S> {
     for (const { type, call, held } of this.events) {
       if (type === 'return') returned.add(call);
       if (held === undefined || returned.has(call)) continue;
-      if (canFailAt(held.pause) && this.context.policy.mayOverlap(call.label)) return true;
+      if (canFailAt(held.pause) && this.#context.policy.mayOverlap(call.label)) return true;
     }
     return false;
   }
 
   get assumesRequestTime(): boolean {
-    return this.runner.runtime?.requestTime.isUndeclared === true;
+    return this.#runner.runtime?.requestTime.isUndeclared === true;
   }
 
   /** Otherwise a call has blocked, thrown or crashed, and the instance may well fail to stop. */
@@ -189,8 +193,9 @@ export class ScheduledRun<S> {
   }
 
   async run(): Promise<void> {
-    const { runner, judge } = this;
-    const { policy } = this.context;
+    const { judge } = this;
+    const runner = this.#runner;
+    const { policy } = this.#context;
     const isInDoubt = [...policy.observed.traitsByAction.values()].some(
       ({ awaitsUnpaused, pauses }) => awaitsUnpaused === 'in binding' && !pauses,
     );
@@ -199,10 +204,10 @@ export class ScheduledRun<S> {
     try {
       if (this.options.observedAfter?.has(0) === true)
         this.transcript!.initial = await judge.recorder!.readState();
-      const mayGoOn = (await this.makeMoves()) && !this.isSequential && (await this.readAgain());
-      if (mayGoOn) await settleAfterRace(this.context, runner, this);
-      else if (this.faults > 0 && !policy.expectsFaults) noteUnsettled(this.context);
-      if (this.faults > 0 && !this.hasCrashed) await this.callAfterFault();
+      const mayGoOn = (await this.#makeMoves()) && !this.isSequential && (await this.#readAgain());
+      if (mayGoOn) await settleAfterRace(this.#context, runner, this);
+      else if (this.faults > 0 && !policy.expectsFaults) noteUnsettled(this.#context);
+      if (this.faults > 0 && !this.hasCrashed) await this.#callAfterFault();
       if (!this.isSequential && !policy.hasSpec) await judge.recovery.repeatGivenUp(this.calls);
     } catch (error) {
       judge.mismatch = { rejection: rejectionOf(error) };
@@ -214,7 +219,7 @@ export class ScheduledRun<S> {
       await runner.release(this.calls);
     }
     if (this.options.learnsTraits !== true) return;
-    if (this.findsRestarts) noteStoreCalls(policy, runner);
+    if (this.#findsRestarts) noteStoreCalls(policy, runner);
     learnFromEnd(policy, runner, policy.hasSpec ? [] : this.transcript!.calls);
   }
 
@@ -222,10 +227,11 @@ export class ScheduledRun<S> {
    * Returns whether further calls may follow. Any `await` between two beginnings would let the
    * callbacks of the first call run.
    */
-  private async makeMoves(): Promise<boolean> {
-    const { runner, judge } = this;
-    const { policy } = this.context;
-    for (let move = this.pickMove(); move !== undefined; move = this.pickMove()) {
+  async #makeMoves(): Promise<boolean> {
+    const { judge } = this;
+    const runner = this.#runner;
+    const { policy } = this.#context;
+    for (let move = this.#pickMove(); move !== undefined; move = this.#pickMove()) {
       if (move.type === 'delay') {
         runner.noteDelay(move);
         for (let i = 0; i < move.count; i += 1)
@@ -235,15 +241,15 @@ export class ScheduledRun<S> {
       if (move.type === 'begin') {
         const startMs = this.options.startTimesMs?.get(this.callCount);
         if (startMs !== undefined) await judge.recovery.skipTo(startMs);
-        const picked = pickChoice(this.context, this.session, runner, this.scheduler, move.label);
-        const call = this.begin(move.label, isPromise(picked) ? await picked : picked);
+        const picked = pickChoice(this.#context, this.#session, runner, this.scheduler, move.label);
+        const call = this.#begin(move.label, isPromise(picked) ? await picked : picked);
         if (call === undefined || call.held.length === 0) continue;
       }
       await ('call' in move ? runner.perform(move) : runner.settle());
       const intruded = 'call' in move && intrudedBy(move.call, runner.open);
-      if (intruded) await this.noteIntrusion(intruded);
+      if (intruded) await this.#noteIntrusion(intruded);
       if (!policy.observed.hasInterleaved) noteInterleaving(policy, runner);
-      if (this.watchMemory !== undefined) await this.watchMemory(this.episode.calls);
+      if (this.#watchMemory !== undefined) await this.#watchMemory(this.episode.calls);
       if (runner.open.length === 0 && !(await judge.judgeEpisode())) return false;
     }
     return this.episode.calls.length === 0 || judge.judgeEpisode();
@@ -251,25 +257,25 @@ export class ScheduledRun<S> {
 
   /** Makes one call outside the schedule, and runs it as far as it gets. */
   async callAlone(label: number, choice?: unknown): Promise<ScheduledCall> {
-    const { runner } = this;
-    const { lister } = this.context;
+    const runner = this.#runner;
+    const { lister } = this.#context;
     const call = runner.begin(label, lister.textOf(label), choice);
     await runner.settle();
-    for (let step; (step = lister.point(this.runState()).fallback) && 'call' in step.move;)
+    for (let step; (step = lister.point(this.#runState()).fallback) && 'call' in step.move;)
       await runner.perform(step.move);
     return call;
   }
 
   /** The stores may be right after a race, and yet a cache in front of them stale. Returns whether further calls may follow. */
-  private async readAgain(): Promise<boolean> {
-    const { policy } = this.context;
+  async #readAgain(): Promise<boolean> {
+    const { policy } = this.#context;
     const raced = this.episodes.findLast(({ isPlain, calls }) => !isPlain && calls.length > 0);
     const labels = [...new Set(raced?.calls.map(({ label }) => label))].sort((a, b) => a - b);
-    const readers = this.context.readers();
+    const readers = this.#context.readers();
     const isOnlyWitness = readers.length === policy.labels.length && !policy.hasSpec;
     const readsMax = isOnlyWitness ? Infinity : readsAfterRaceMax;
     const related = readers.filter((label) => this.options.mayReadAgain?.(label) ?? true);
-    const reads = this.relatedFirst(related, labels).slice(0, readsMax);
+    const reads = this.#relatedFirst(related, labels).slice(0, readsMax);
     // A call that writes may also have filled a cache, which only it reads.
     const usesCache = (label: number): boolean =>
       requestsIn(this.events.filter(({ call }) => call.label === label)).some(isOutsideSql);
@@ -282,39 +288,42 @@ export class ScheduledRun<S> {
     return true;
   }
 
-  private relatedFirst(labels: readonly number[], earlier: readonly number[]): number[] {
-    const { lister } = this.context;
+  #relatedFirst(labels: readonly number[], earlier: readonly number[]): number[] {
+    const { lister } = this.#context;
     const isRelated = (label: number): number =>
       Number(earlier.some((each) => lister.sharedArguments(each, label).every((at) => at >= 0)));
     return labels.toSorted((a, b) => isRelated(b) - isRelated(a));
   }
 
-  private async callAfterFault(): Promise<void> {
+  async #callAfterFault(): Promise<void> {
     const struck = this.judge.recovery.struckLabel;
     if (struck === undefined || this.episode.calls.length > 0 || this.judge.unchecked) return;
-    const { labels } = this.context.policy;
-    const others = this.preemptions > 0 ? [] : this.relatedFirst(labels, [struck]);
+    const { labels } = this.#context.policy;
+    const others = this.#preemptions > 0 ? [] : this.#relatedFirst(labels, [struck]);
     await this.judge.recovery.tryCalls([struck, ...others]);
   }
 
-  private async noteIntrusion({ method, probe }: StoreCall): Promise<void> {
+  async #noteIntrusion({ method, probe }: StoreCall): Promise<void> {
     let hasBegun = false;
     if (this.options.probes === true) {
       const body = async (): Promise<void> => void (hasBegun = true);
-      this.runner.runtime!.enter(() => probe!(body), false).catch(() => undefined);
-      await this.runner.settle();
+      this.#runner.runtime!.enter(() => probe!(body), false).catch(() => undefined);
+      await this.#runner.settle();
     }
     if (!hasBegun) this.intrudedMethod = method;
   }
 
   /** Whether further calls may begin. In real time, a blocked call could wake at any moment. */
   get mayBegin(): boolean {
-    if (this.faults > 0 && !this.context.policy.expectsFaults) return false;
-    return this.runner.runtime !== undefined || !this.episode.calls.some((call) => call.isBlocked);
+    if (this.faults > 0 && !this.#context.policy.expectsFaults) return false;
+    return this.#runner.runtime !== undefined || !this.episode.calls.some((call) => call.isBlocked);
   }
 
-  private runState(): RunState<S> {
-    const { context, runner, episode, preemptions, faults, mayBegin, callCount } = this;
+  #runState(): RunState<S> {
+    const { episode, faults, mayBegin, callCount } = this;
+    const context = this.#context;
+    const runner = this.#runner;
+    const preemptions = this.#preemptions;
     const { runtime, open, current, phase } = runner;
     if (context.driver.isStopped) throw new RunEnded('the run has ended');
     const { script, patienceMs, isDetailed } = this.options;
@@ -333,26 +342,26 @@ export class ScheduledRun<S> {
     return { ...state, isSequential: this.isSequential, mayBegin, nextLabel, checkpoint };
   }
 
-  private pickMove(): Move | undefined {
-    const state = this.runState();
+  #pickMove(): Move | undefined {
+    const state = this.#runState();
     const { runtime, episode, preemptions } = state;
-    const point = this.context.lister.point(state);
+    const point = this.#context.lister.point(state);
     // A search cannot branch from a point that the same picks may not reach again.
     const isDecided = runtime?.hasStoreRace === true || this.undeclaredChoice !== undefined;
     const step = isDecided ? point.fallback : this.scheduler.pick(point);
     if (step && point.fallback && step !== point.fallback)
-      this.noteDisturbance(step, point.fallback);
-    this.preemptions += step?.cost.preemptions ?? 0;
+      this.#noteDisturbance(step, point.fallback);
+    this.#preemptions += step?.cost.preemptions ?? 0;
     this.faults += step?.cost.faults ?? 0;
-    episode.hasPreemption ||= this.preemptions > preemptions;
-    this.isSequential &&= this.preemptions + this.faults === 0;
-    this.context.policy.observed.hasAdapter ||= runtime?.hasAdapter === true;
-    if (step !== undefined && step.cost.faults > 0) this.noteFault(step.move);
+    episode.hasPreemption ||= this.#preemptions > preemptions;
+    this.isSequential &&= this.#preemptions + this.faults === 0;
+    this.#context.policy.observed.hasAdapter ||= runtime?.hasAdapter === true;
+    if (step !== undefined && step.cost.faults > 0) this.#noteFault(step.move);
     return step?.move;
   }
 
-  private noteDisturbance(step: ScheduleStep, { id, move }: ScheduleStep): void {
-    const call = 'call' in move ? move.call : this.runner.current!;
+  #noteDisturbance(step: ScheduleStep, { id, move }: ScheduleStep): void {
+    const call = 'call' in move ? move.call : this.#runner.current!;
     const held = 'held' in move ? move.held : undefined;
     this.disturbances.push({ call, held, step, insteadOf: id });
     if (step.move.type !== 'resume' || step.move.choice === undefined) return;
@@ -360,10 +369,10 @@ export class ScheduledRun<S> {
     if (choice.undeclared !== undefined) this.undeclaredChoice = { ...choice, call: chooser };
   }
 
-  private noteFault(move: Move): void {
-    const { policy } = this.context;
+  #noteFault(move: Move): void {
+    const { policy } = this.#context;
     this.hasCrashed ||= move.type === 'crash';
-    const struck = 'held' in move ? [move.held] : this.runner.open.flatMap(({ held }) => held);
+    const struck = 'held' in move ? [move.held] : this.#runner.open.flatMap(({ held }) => held);
     const isUndeclared = struck.some(
       ({ pause }) => 'storeCall' in pause && !policy.promisesToSurvive(pause.storeCall),
     );
@@ -373,23 +382,23 @@ export class ScheduledRun<S> {
     if ('call' in move) this.doubt ??= policy.restartDoubt([move.call.label]);
   }
 
-  private begin(label: number, picked: Picked): ScheduledCall | undefined {
-    const { policy, lister, overlapped } = this.context;
+  #begin(label: number, picked: Picked): ScheduledCall | undefined {
+    const { policy, lister, overlapped } = this.#context;
     this.callCount += 1;
     if (picked === undefined) return undefined;
-    if (this.runner.open.length > 0) this.doubt ??= this.doubtAbout(label, picked.isShared);
-    for (const other of this.runner.open) {
+    if (this.#runner.open.length > 0) this.doubt ??= this.#doubtAbout(label, picked.isShared);
+    for (const other of this.#runner.open) {
       overlapped.add(pairName(policy.actionOf(other.label), policy.actionOf(label)));
       this.isSequential = false;
     }
-    const call = this.runner.begin(label, lister.textOf(label), picked.choice);
+    const call = this.#runner.begin(label, lister.textOf(label), picked.choice);
     call.availableChoices = picked.available;
     return call;
   }
 
-  private doubtAbout(label: number, sharesChoice: boolean): Doubt | undefined {
-    const { policy } = this.context;
-    const { open } = this.runner;
+  #doubtAbout(label: number, sharesChoice: boolean): Doubt | undefined {
+    const { policy } = this.#context;
+    const { open } = this.#runner;
     if (sharesChoice) return { kind: 'choice' };
     const labels = [...open.map((call) => call.label), label];
     const doubt = policy.doubtAbout(labels, () => this.episode.wouldContest(open, label));

@@ -32,7 +32,7 @@ export class SearchRuns<S> {
   undeclaredOverlap: Gap | undefined;
   /** Whether the calls are used up. A task that makes several runs ends early then. */
   isSpent: () => boolean = () => false;
-  private readonly startedAtMs = sharedNowMs();
+  readonly #startedAtMs = sharedNowMs();
 
   constructor(
     readonly runner: ScheduleRunner<S>,
@@ -46,7 +46,7 @@ export class SearchRuns<S> {
   }
 
   get elapsedMs(): number {
-    return sharedNowMs() - this.startedAtMs;
+    return sharedNowMs() - this.#startedAtMs;
   }
 
   /** The limit in milliseconds that has been reached. The steps that a user asks for are all made. */
@@ -89,16 +89,16 @@ export class SearchRuns<S> {
     waiver?: Waiver,
   ): Promise<RunResult<S>> {
     const { triage } = this;
-    let result = await this.runExcusing(scheduler, seed, { ...triage?.runOptions, ...options });
+    let result = await this.#runExcusing(scheduler, seed, { ...triage?.runOptions, ...options });
     // A saved schedule declares its own overlaps.
     if (waiver === undefined && this.context.settings.schedules === undefined)
-      result = await this.withoutDoubtfulFailure(result);
+      result = await this.#withoutDoubtfulFailure(result);
     if (triage) result = await triage.absorb(result, options, waiver);
     if (result.failure !== undefined) this.found = result;
     return result;
   }
 
-  private async withoutDoubtfulFailure(result: RunResult<S>): Promise<RunResult<S>> {
+  async #withoutDoubtfulFailure(result: RunResult<S>): Promise<RunResult<S>> {
     const { run, failure } = result;
     if (failure === undefined || run?.doubt === undefined) return result;
     if ((await this.triage?.hasOtherCause(result)) === true) return result;
@@ -110,7 +110,7 @@ export class SearchRuns<S> {
    * A failure after an undeclared fault is a gap, unless it has another cause. A saved schedule
    * declares its own faults.
    */
-  private async runExcusing(
+  async #runExcusing(
     scheduler: Scheduler,
     seed: number,
     options: RunOptions,

@@ -54,30 +54,31 @@ export class ShortRaces<S> {
   readonly runner: RaceRunner<S>;
   hasRunInitial = false;
   isComplete = false;
-  private readonly context: SearchContext<S>;
-  private queue: Pending[] = [];
-  private readonly kinds = new Set<string>();
-  private readonly counts = new Map<string, number>();
-  private readonly raced = { pairs: 0, faults: 0 };
-  private listedRaces = 0;
-  private knownEdges = -1;
+  readonly #context: SearchContext<S>;
+  #queue: Pending[] = [];
+  readonly #kinds = new Set<string>();
+  readonly #counts = new Map<string, number>();
+  readonly #raced = { pairs: 0, faults: 0 };
+  #listedRaces = 0;
+  #knownEdges = -1;
+  readonly #runs: SearchRuns<S>;
+  readonly #model: RaceModel;
 
-  constructor(
-    private readonly runs: SearchRuns<S>,
-    private readonly model: RaceModel,
-  ) {
-    this.context = runs.runner.context;
-    this.dependencies = new Dependencies(this.context.policy, model);
+  constructor(runs: SearchRuns<S>, model: RaceModel) {
+    this.#runs = runs;
+    this.#model = model;
+    this.#context = runs.runner.context;
+    this.dependencies = new Dependencies(this.#context.policy, model);
     this.runner = new RaceRunner(this.dependencies, runs);
-    const path = [this.context.policy.rules.starts[0]!];
-    this.queue.push({ rank: stages.survey, path, run: () => this.survey(path) });
+    const path = [this.#context.policy.rules.starts[0]!];
+    this.#queue.push({ rank: stages.survey, path, run: () => this.#survey(path) });
   }
 
   claim(name: 'initialRaces' | 'shortRaces'): Claim {
     const isInitial = name === 'initialRaces';
     const pending = (): readonly Pending[] => {
-      if (!isInitial) return this.queue;
-      return this.hasRunInitial ? [] : this.queue.filter(isInInitialState);
+      if (!isInitial) return this.#queue;
+      return this.hasRunInitial ? [] : this.#queue.filter(isInInitialState);
     };
     return {
       name,
@@ -90,118 +91,119 @@ export class ShortRaces<S> {
       get callsToFinish() {
         return isInitial ? 0 : callsPerTask.many * pending().length;
       },
-      next: () => this.firstOf(pending()),
+      next: () => this.#firstOf(pending()),
     };
   }
 
   coverage(): Omit<NonNullable<ScheduleCoverage['shortRaces']>, 'unvisited'> {
     const depths = [...this.visited.values()].map(({ length }) => length - 1);
-    const hasAllStarts = this.context.policy.rules.starts.length <= initialStatesMax;
+    const hasAllStarts = this.#context.policy.rules.starts.length <= initialStatesMax;
     const isComplete = this.isComplete && hasAllStarts;
-    return { ...this.raced, isComplete, states: depths.length, depth: Math.max(0, ...depths) };
+    return { ...this.#raced, isComplete, states: depths.length, depth: Math.max(0, ...depths) };
   }
 
-  private firstOf(tasks: readonly Pending[]): Task | undefined {
+  #firstOf(tasks: readonly Pending[]): Task | undefined {
     if (tasks.length === 0) return undefined;
     const first = tasks.reduce((a, b) => (b.rank < a.rank ? b : a));
     const run = async (): Promise<void> => {
-      if (!(await first.run()) || this.context.driver.isStopped) return;
-      this.queue.splice(this.queue.indexOf(first), 1);
-      this.afterTask();
+      if (!(await first.run()) || this.#context.driver.isStopped) return;
+      this.#queue.splice(this.#queue.indexOf(first), 1);
+      this.#afterTask();
     };
     return { claim: 'shortRaces', run };
   }
 
-  private afterTask(): void {
-    const { context, dependencies } = this;
-    const isListing = this.queue.some(({ rank }) => rank < stages.unrelated);
-    if (this.visited.size > 0) this.hasRunInitial ||= !this.queue.some(isInInitialState);
-    if (!isListing && this.knownEdges !== dependencies.edges.size) {
+  #afterTask(): void {
+    const { dependencies } = this;
+    const context = this.#context;
+    const isListing = this.#queue.some(({ rank }) => rank < stages.unrelated);
+    if (this.visited.size > 0) this.hasRunInitial ||= !this.#queue.some(isInInitialState);
+    if (!isListing && this.#knownEdges !== dependencies.edges.size) {
       // Earlier visits ignored the dependencies that were learned since. Their runs are not repeated.
-      this.knownEdges = dependencies.edges.size;
+      this.#knownEdges = dependencies.edges.size;
       this.visited.clear();
-      this.counts.clear();
+      this.#counts.clear();
       for (const node of context.policy.rules.starts.slice(0, initialStatesMax))
-        this.addVisit({ rank: 0, path: [node] });
+        this.#addVisit({ rank: 0, path: [node] });
     }
-    this.isComplete = this.queue.length === 0;
+    this.isComplete = this.#queue.length === 0;
     if (!this.isComplete) return;
     for (const path of this.visited.values()) context.checkpoints.add(path.slice(1).join());
   }
 
   /** One run shows whether repeating a call meets a limit. The race for the last place goes first. */
-  private async survey(start: RacePath): Promise<boolean> {
+  async #survey(start: RacePath): Promise<boolean> {
     await this.dependencies.survey(start);
     for (const label of this.dependencies.visibleWriters) {
       const findLimit = async (): Promise<boolean> => {
         const repeats = Array.from({ length: depthMax }, () => label);
-        const steps = await this.model.steps(start, repeats);
+        const steps = await this.#model.steps(start, repeats);
         const limit = steps.findLastIndex(({ kind }) => kind !== steps.at(-1)!.kind);
         const path = [...start, ...repeats.slice(0, limit)];
-        if (limit > 0) this.addRace(stages.survey - 1, { path, first: label, second: label });
+        if (limit > 0) this.#addRace(stages.survey - 1, { path, first: label, second: label });
         return true;
       };
-      this.queue.push({ rank: stages.survey, path: start, run: findLimit });
+      this.#queue.push({ rank: stages.survey, path: start, run: findLimit });
     }
     return true;
   }
 
-  private addVisit(place: Place): void {
-    this.queue.push({ ...place, run: () => this.visit(place).then(() => true) });
+  #addVisit(place: Place): void {
+    this.#queue.push({ ...place, run: () => this.#visit(place).then(() => true) });
   }
 
   /** The shards take turns, so they must all list the same races. */
-  private addRace(rank: number, race: Race): void {
-    const { index, count } = this.runs.context.shard;
+  #addRace(rank: number, race: Race): void {
+    const { index, count } = this.#runs.context.shard;
     const { path, second } = race;
     const run = async (): Promise<boolean> => {
       const outcomes = await this.runner.run(race);
       if (outcomes === undefined) return false;
-      if (outcomes.length > 0) this.raced[typeof second === 'number' ? 'pairs' : 'faults'] += 1;
+      if (outcomes.length > 0) this.#raced[typeof second === 'number' ? 'pairs' : 'faults'] += 1;
       const runLateSteps = async (): Promise<boolean> =>
         (await this.runner.run(race, racePositionsMax, Infinity)) !== undefined;
       if (outcomes.length === racePositionsMax)
-        this.queue.push({ rank: stages.lateSteps, path, run: runLateSteps });
+        this.#queue.push({ rank: stages.lateSteps, path, run: runLateSteps });
       return true;
     };
-    if (this.listedRaces % count === index) this.queue.push({ rank, path, run });
-    this.listedRaces += 1;
+    if (this.#listedRaces % count === index) this.#queue.push({ rank, path, run });
+    this.#listedRaces += 1;
   }
 
-  private isNew(...parts: unknown[]): boolean {
-    return addIfNew(this.kinds, JSON.stringify(parts));
+  #isNew(...parts: unknown[]): boolean {
+    return addIfNew(this.#kinds, JSON.stringify(parts));
   }
 
   /** How often these parts have occurred before in the group of a call. */
-  private count(label: number, ...parts: unknown[]): number {
+  #count(label: number, ...parts: unknown[]): number {
     const key = JSON.stringify([this.dependencies.groupOf([label]), parts]);
-    return this.counts.set(key, (this.counts.get(key) ?? -1) + 1).get(key)!;
+    return this.#counts.set(key, (this.#counts.get(key) ?? -1) + 1).get(key)!;
   }
 
-  private async visit(task: Place): Promise<void> {
+  async #visit(task: Place): Promise<void> {
     const { dependencies } = this;
-    const { policy } = this.context;
+    const { policy } = this.#context;
     const { path } = task;
     const key = await this.keyOf(path);
     if (path.length >= (this.visited.get(key)?.length ?? Infinity)) return;
     this.visited.set(key, path);
     this.newlyVisited.push(path);
     const steps = await this.stepsAt(path);
-    this.queueSuccessors(path, steps);
+    this.#queueSuccessors(path, steps);
     for (const [a, step] of steps) {
       if (!policy.mayOverlap(a) || !policy.traitsOf(a).pauses) continue;
-      if (policy.faultsMax > 0 && this.isNew(policy.actionOf(a), step.kind))
+      if (policy.faultsMax > 0 && this.#isNew(policy.actionOf(a), step.kind))
         for (const fault of ['crash', 'fail'] as const)
-          this.add(task, dependencies.writes(a, step) ? delays.fault : delays.readers, a, fault);
-      if (policy.observed.hasStoreChoices) this.addChoices(task, [a, step], steps);
-      for (const other of steps) await this.addIfNew(task, [a, step], other);
+          this.#add(task, dependencies.writes(a, step) ? delays.fault : delays.readers, a, fault);
+      if (policy.observed.hasStoreChoices) this.#addChoices(task, [a, step], steps);
+      for (const other of steps) await this.#addIfNew(task, [a, step], other);
     }
   }
 
   /** Equal for paths that lead to the same state. */
   async keyOf(path: RacePath): Promise<string> {
-    let key = await this.model.stateKey(path);
-    for (const label of this.witnesses)
+    let key = await this.#model.stateKey(path);
+    for (const label of this.#witnesses)
       key += (await this.dependencies.step(path, label)).results.join();
     return key;
   }
@@ -209,96 +211,96 @@ export class ShortRaces<S> {
   /** What each call does in a state. It also learns the dependencies of the branches that are new. */
   async stepsAt(path: RacePath): Promise<Map<number, RaceStep>> {
     const { dependencies } = this;
-    const { policy } = this.context;
+    const { policy } = this.#context;
     const steps = new Map<number, RaceStep>();
     for (const label of policy.labels) steps.set(label, await dependencies.step(path, label));
     for (const [label, step] of steps) {
       const { kind, changes } = step;
       const requests = step.requests.map((request) => request || label);
       // The probes of all writers include the requests of the initial state.
-      if (path.length === 1) this.isNew(requests);
-      if (this.isNew(changes.length > 0 ? requests.slice(0, -1) : requests) && path.length > 1)
+      if (path.length === 1) this.#isNew(requests);
+      if (this.#isNew(changes.length > 0 ? requests.slice(0, -1) : requests) && path.length > 1)
         await dependencies.probeReads(path, label);
       const isIdle = dependencies.isIdle(label, step);
       // Other calls may notice only that a limit was reached.
       const isRepeat = path.slice(1).filter((each) => each === label).length > 1;
       const isLast = isRepeat && path.length > depthMax;
-      if ((isIdle && !isRepeat) || !this.isNew(label, kind, isLast)) continue;
+      if ((isIdle && !isRepeat) || !this.#isNew(label, kind, isLast)) continue;
       await dependencies.probeEffects(path, label, step);
     }
     return steps;
   }
 
   /** A stale read or a short page depends on the writes before it, so each kind of write goes first. */
-  private addChoices(task: Place, [a, { kind }]: Call, others: Iterable<Call>): void {
-    const { policy, lister } = this.context;
+  #addChoices(task: Place, [a, { kind }]: Call, others: Iterable<Call>): void {
+    const { policy, lister } = this.#context;
     const affects = (label: number): boolean => this.dependencies.affects(label, a);
     const call = [policy.actionOf(a), kind, task.path.slice(1).some(affects)];
-    if (this.isNew(call)) this.add(task, 0, a, 'choice');
+    if (this.#isNew(call)) this.#add(task, 0, a, 'choice');
     for (const [b, step] of others) {
       const write = [policy.actionOf(b), step.kind, lister.sharedArguments(a, b)];
-      if (step.changes.length > 0 && affects(b) && this.isNew(call, write))
-        this.add({ ...task, path: [...task.path, b] }, 1, a, 'choice');
+      if (step.changes.length > 0 && affects(b) && this.#isNew(call, write))
+        this.#add({ ...task, path: [...task.path, b] }, 1, a, 'choice');
     }
   }
 
-  private add({ rank, path }: Place, delay: number, first: number, second: Race['second']): void {
+  #add({ rank, path }: Place, delay: number, first: number, second: Race['second']): void {
     const splitsRetry = typeof second === 'number' && this.dependencies.affects(second, first);
-    this.addRace(rank + delay, { path, first, second, splitsRetry });
+    this.#addRace(rank + delay, { path, first, second, splitsRetry });
   }
 
   /** The calls that show the state which nothing observes, such as a warm cache. */
-  private get witnesses(): number[] {
-    const { labels } = this.context.policy;
+  get #witnesses(): number[] {
+    const { labels } = this.#context.policy;
     const writers = labels.filter((a) => this.dependencies.isHiddenWriter(a));
     return labels.filter((b) => writers.some((a) => this.dependencies.affects(a, b)));
   }
 
   changesState(label: number, { changes }: RaceStep): boolean {
-    return changes.length > 0 || this.witnesses.some((b) => this.dependencies.affects(label, b));
+    return changes.length > 0 || this.#witnesses.some((b) => this.dependencies.affects(label, b));
   }
 
   /** A state is promising if its last call is of a new kind, affects one, or nears a limit by repeating. */
-  private queueSuccessors(path: RacePath, steps: Map<number, RaceStep>): void {
+  #queueSuccessors(path: RacePath, steps: Map<number, RaceStep>): void {
     const { dependencies } = this;
-    const { policy } = this.context;
+    const { policy } = this.#context;
     const calls = path.slice(1);
     const group = dependencies.groupOf(calls);
-    const novel = [...steps].filter(([a, { kind }]) => !this.count(a, policy.actionOf(a), kind));
+    const novel = [...steps].filter(([a, { kind }]) => !this.#count(a, policy.actionOf(a), kind));
     for (const [label, step] of steps) {
       if (!this.changesState(label, step)) continue;
       let isPromising = calls.length === 0 || novel.some(([b]) => dependencies.affects(label, b));
       if (!isPromising && !group.includes(label)) continue;
       const action = policy.actionOf(label);
       const repeats = calls.filter((a) => policy.actionOf(a) === action).length;
-      isPromising ||= repeats > 0 && !this.count(label, action, repeats);
+      isPromising ||= repeats > 0 && !this.#count(label, action, repeats);
       if (!isPromising || calls.length >= depthMax) continue;
-      const rank = path.length + this.count(label, path.length) / statesPerRank;
-      this.addVisit({ rank, path: [...path, label] });
+      const rank = path.length + this.#count(label, path.length) / statesPerRank;
+      this.#addVisit({ rank, path: [...path, label] });
     }
   }
 
   /** Adds a pair unless its kind is known. Pairs of related writes come first. */
-  private async addIfNew(at: Place, [a, first]: Call, [b, second]: Call): Promise<void> {
+  async #addIfNew(at: Place, [a, first]: Call, [b, second]: Call): Promise<void> {
     const { dependencies } = this;
-    const { policy, lister } = this.context;
+    const { policy, lister } = this.#context;
     if (!policy.mayOverlap(b)) return;
     const actions = [policy.actionOf(a), policy.actionOf(b)];
     const [writesA, writesB] = [dependencies.writes(a, first), dependencies.writes(b, second)];
     const isRelated = dependencies.areRelated(a, b);
     // Calls that are unrelated in a spec may share a row in the code, so they are only delayed.
     if (!isRelated && !policy.hasSpec) {
-      const isNew = writesA && writesB ? this.isNew(...actions) : this.isNew(actions.sort());
-      return isNew ? this.add(at, stages.unrelated, a, b) : undefined;
+      const isNew = writesA && writesB ? this.#isNew(...actions) : this.#isNew(actions.sort());
+      return isNew ? this.#add(at, stages.unrelated, a, b) : undefined;
     }
     const afterFirst = writesA ? await dependencies.step([...at.path, a], b) : second;
     const afterSecond = writesB ? await dependencies.step([...at.path, b], a) : first;
     const conflicts = second.requests.map((request) => first.requests.indexOf(request));
     const kinds = [first, second, afterFirst, afterSecond].map(({ kind }) => kind);
-    if (!this.isNew(actions, lister.sharedArguments(a, b), conflicts, kinds)) return;
+    if (!this.#isNew(actions, lister.sharedArguments(a, b), conflicts, kinds)) return;
     const hasIdleCall =
       dependencies.isIdle(a, first, afterSecond) || dependencies.isIdle(b, second, afterFirst);
     const delay = (hasIdleCall ? delays.idleCall : 0) + (isRelated ? 0 : delays.unrelated);
-    this.add(at, writesA || writesB ? delay : delays.readers, a, b);
+    this.#add(at, writesA || writesB ? delay : delays.readers, a, b);
   }
 }

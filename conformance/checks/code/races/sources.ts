@@ -38,35 +38,34 @@ export class Sources<S> {
   readonly firstBound: Claim;
   /** Two calls with one interruption, from every state. */
   readonly pairBound: Claim;
-  private readonly pairLevel: number;
+  readonly #pairLevel: number;
   /** Each kind of pair of calls and of fault: in the initial state, and in every state that has a new kind. */
   readonly initialRaces: Claim;
   readonly shortRaces: Claim;
   /** All races of two and three calls that share data, near the initial state. */
   readonly groups: Claim;
   sampledRuns: number;
-  private readonly random: Random;
+  readonly #random: Random;
+  readonly #runs: SearchRuns<S>;
 
-  constructor(
-    private readonly runs: SearchRuns<S>,
-    states: RaceModel,
-  ) {
+  constructor(runs: SearchRuns<S>, states: RaceModel) {
+    this.#runs = runs;
     const { context } = runs.runner;
     const { settings, shard } = runs.context;
     const owns = (start: string): boolean =>
       shard.count === 1 ||
       Number.parseInt(hashParts([start]).slice(0, 8), 16) % shard.count === shard.index;
     this.systematic = new SystematicSearch({ bounds: runs.bounds, owns });
-    this.random = new Random(settings.seed, -2 - 2 * shard.index);
+    this.#random = new Random(settings.seed, -2 - 2 * shard.index);
     this.sampledRuns = runs.runner.runs;
     if (context.policy.observed.usesStore) {
       const short = new ShortRaces(runs, states);
       this.races = { short, groups: new GroupSearch(runs, short, owns) };
     }
     const { nodeCount } = context.policy.rules;
-    this.pairLevel = runs.bounds.findIndex(({ calls }) => calls > 1);
+    this.#pairLevel = runs.bounds.findIndex(({ calls }) => calls > 1);
     this.firstBound = boundClaim('firstBound', this, () => this.claimedLevel(), nodeCount);
-    this.pairBound = boundClaim('pairBound', this, () => this.pairLevel);
+    this.pairBound = boundClaim('pairBound', this, () => this.#pairLevel);
     this.initialRaces = this.races?.short.claim('initialRaces') ?? emptyClaim('initialRaces');
     this.shortRaces = this.races?.short.claim('shortRaces') ?? emptyClaim('shortRaces');
     this.groups = this.races?.groups ?? emptyClaim('groups');
@@ -74,51 +73,55 @@ export class Sources<S> {
 
   /** One call cannot race, and a fault counts only if some store call can fail. */
   isWorthClaiming({ calls, faults }: Cost): boolean {
-    const { hasFallibleCall } = this.runs.runner;
-    return faults > 0 ? hasFallibleCall && this.runs.survivesFaults : calls > 1;
+    const { hasFallibleCall } = this.#runs.runner;
+    return faults > 0 ? hasFallibleCall && this.#runs.survivesFaults : calls > 1;
   }
 
   /** The index of the lowest bound that is worth claiming, among those from `level` on. */
   claimedLevel(level = 0): number {
-    const found = this.runs.bounds.findIndex((each, i) => i >= level && this.isWorthClaiming(each));
-    return found < 0 ? this.runs.bounds.length - 1 : found;
+    const found = this.#runs.bounds.findIndex(
+      (each, i) => i >= level && this.isWorthClaiming(each),
+    );
+    return found < 0 ? this.#runs.bounds.length - 1 : found;
   }
 
   /** A race of two or three calls, in any state that their group reaches. */
   readonly likeliestDeeperRace = (): Task | undefined => {
     // Shards must list their short races alike, so nothing else may learn a dependency meanwhile.
-    const mustWait = this.runs.context.shard.count > 1 && this.shortRaces.pendingTasks > 0;
+    const mustWait = this.#runs.context.shard.count > 1 && this.shortRaces.pendingTasks > 0;
     return mustWait ? undefined : this.races?.groups.likeliest();
   };
 
   /** The untried schedule that is least like those that have run. */
-  readonly novelSchedule = (): Task | undefined => this.systematicTask('novelty');
+  readonly novelSchedule = (): Task | undefined => this.#systematicTask('novelty');
 
   /** An untried schedule within the lowest open bound, from the nearest state. */
-  readonly lowestBound = (): Task | undefined => this.systematicTask('bound');
+  readonly lowestBound = (): Task | undefined => this.#systematicTask('bound');
 
   /** Only these schedules are long, and begin a call a few microtasks after another. */
   readonly randomSchedule = (): Task | undefined => {
-    const { random, runs } = this;
+    const random = this.#random;
+    const runs = this.#runs;
     const run = async (): Promise<void> => {
       const scheduler = new PctScheduler(random, random.pick(sampledCalls));
       await runs.run(scheduler, { seed: random.below(2 ** 31) });
       this.sampledRuns += 1;
     };
-    return this.hasStarts ? { run } : undefined;
+    return this.#hasStarts ? { run } : undefined;
   };
 
   /** Without a spec, the short races find the states from which other schedules start. */
-  private get hasStarts(): boolean {
-    return this.runs.runner.context.policy.hasSpec || this.shortRaces.pendingTasks === 0;
+  get #hasStarts(): boolean {
+    return this.#runs.runner.context.policy.hasSpec || this.shortRaces.pendingTasks === 0;
   }
 
-  private systematicTask(order: 'novelty' | 'bound'): Task | undefined {
-    const { systematic, runs } = this;
+  #systematicTask(order: 'novelty' | 'bound'): Task | undefined {
+    const { systematic } = this;
+    const runs = this.#runs;
     const level = this.claimedLevel(systematic.openLevel);
-    const scheduler = this.hasStarts ? systematic.next(order, level) : undefined;
+    const scheduler = this.#hasStarts ? systematic.next(order, level) : undefined;
     if (scheduler === undefined) return undefined;
-    const isClaimed = order === 'bound' && level <= this.pairLevel;
+    const isClaimed = order === 'bound' && level <= this.#pairLevel;
     const claim = level === this.claimedLevel() ? 'firstBound' : 'pairBound';
     return {
       claim: isClaimed ? claim : undefined,

@@ -94,36 +94,37 @@ export const isBetweenParallelRequests = (move: Move | undefined): boolean =>
   move.call.held.some(({ pause }) => pause.kind === 'after');
 
 export class StepLister<S> {
-  private readonly labelTexts: readonly string[];
-  private readonly argumentIds: readonly (readonly number[])[];
+  readonly #labelTexts: readonly string[];
+  readonly #argumentIds: readonly (readonly number[])[];
+  readonly #driver: RunningDriver<S>;
+  readonly #policy: SchedulePolicy<S>;
 
-  constructor(
-    private readonly driver: RunningDriver<S>,
-    private readonly policy: SchedulePolicy<S>,
-  ) {
+  constructor(driver: RunningDriver<S>, policy: SchedulePolicy<S>) {
+    this.#driver = driver;
+    this.#policy = policy;
     const { graph } = driver;
-    this.labelTexts = graph.labels.map((_, label) => labelText(graph, label));
-    this.argumentIds = graph.labels.map(({ args }) => args.map((arg) => graph.values.intern(arg)));
+    this.#labelTexts = graph.labels.map((_, label) => labelText(graph, label));
+    this.#argumentIds = graph.labels.map(({ args }) => args.map((arg) => graph.values.intern(arg)));
   }
 
   textOf(label: number): string {
-    return this.labelTexts[label]!;
+    return this.#labelTexts[label]!;
   }
 
   /** For each argument of `b`, its position among those of `a`, or -1. */
   sharedArguments(a: number, b: number): number[] {
-    return this.argumentIds[b]!.map((id) => this.argumentIds[a]!.indexOf(id));
+    return this.#argumentIds[b]!.map((id) => this.#argumentIds[a]!.indexOf(id));
   }
 
   point(state: RunState<S>): Point<ScheduleStep> {
-    if (state.phase !== 'settled') return this.pointAfterBegin(state);
+    if (state.phase !== 'settled') return this.#pointAfterBegin(state);
     const { open, current, checkpoint } = state;
     const isPolling = ({ repeats }: ScheduledCall): boolean => repeats > yieldAfterRepeats;
     // The latest call comes first, and polling calls last, where they take turns.
     const order = (call: ScheduledCall): number => (isPolling(call) ? 1 : -1) * call.lastRanAt;
     const continuations = open
       .toSorted((a, b) => order(a) - order(b))
-      .flatMap((call) => this.continuationsOf(call, state));
+      .flatMap((call) => this.#continuationsOf(call, state));
     // With a second waiter, the server would decide which of them goes first.
     const awaited = continuations.find((each) => commitOf(each)?.isAwaited);
     if (awaited !== undefined) return { fallback: awaited, alternatives: () => [] };
@@ -138,7 +139,7 @@ export class StepLister<S> {
       const isSwitchFree =
         call === undefined || call !== current || (isPolling(call) && commitAt < 0);
       const switchTo = (next: ScheduleStep): Switch =>
-        isSwitchFree ? freeSwitch(state) : this.preemptionAt(fallback!, next, state);
+        isSwitchFree ? freeSwitch(state) : this.#preemptionAt(fallback!, next, state);
       const isOldest = (step: ScheduleStep): boolean =>
         continuations.find((each) => each.actor === step.actor) === step;
       const switchToOther = (step: ScheduleStep): Switch => ({
@@ -147,13 +148,13 @@ export class StepLister<S> {
       });
       // A timer or a crash is the same whichever call is next. The others belong to one store call.
       const failuresOf = (step: ScheduleStep): ScheduleStep[] =>
-        this.disturbances(step, state).filter(({ move }) => 'held' in move);
+        this.#disturbances(step, state).filter(({ move }) => 'held' in move);
       // Every attempt of a polling call is a new kind of step, which would use up the search for novelty.
       const penalty = Math.max(0, ...open.map(({ equalRepeats }) => 2 * equalRepeats));
       return [
         ...others.map((step) => afterSwitch(step, switchToOther(step))),
-        ...this.begins(state, wanted).map((step) => afterSwitch(step, switchTo(step))),
-        ...(fallback === undefined ? [] : this.disturbances(fallback, state)),
+        ...this.#begins(state, wanted).map((step) => afterSwitch(step, switchTo(step))),
+        ...(fallback === undefined ? [] : this.#disturbances(fallback, state)),
         ...others.flatMap((step) =>
           failuresOf(step).map((each) => afterSwitch(each, switchToOther(step))),
         ),
@@ -163,20 +164,20 @@ export class StepLister<S> {
   }
 
   /** Code without pauses can be interrupted only here, before its promise callbacks have run. */
-  private pointAfterBegin(state: RunState<S>): Point<ScheduleStep> {
+  #pointAfterBegin(state: RunState<S>): Point<ScheduleStep> {
     const { phase, current } = state;
     const { name, label } = current!;
     const id = `${name}: runs${phase === 'delayed' ? ' on' : ''}`;
     const fallback = step(id, actorOf(current!), 'run', { type: 'run' });
     const switching = {
-      place: `${this.policy.actionOf(label)} begun`,
+      place: `${this.#policy.actionOf(label)} begun`,
       preemptions: 1,
-      rank: (this.policy.observed.usesStore ? 4 : 0) + 2 * state.preemptions,
+      rank: (this.#policy.observed.usesStore ? 4 : 0) + 2 * state.preemptions,
     };
     const alternatives = (wanted?: string): ScheduleStep[] => {
       // Even a call that leaves nothing to run must be overlapped. Only this schedule shows the next call
       // what the first has changed outside the model's variables, since a checkpoint forgets that.
-      const begins = this.begins(state, wanted).map((each) => afterSwitch(each, switching));
+      const begins = this.#begins(state, wanted).map((each) => afterSwitch(each, switching));
       if (phase === 'delayed' || begins.length === 0) return begins;
       const delayed = delays.map((delay) => ({
         ...step(`wait ${delayText(delay)}`, clientActor, delay.unit, { type: 'delay', ...delay }),
@@ -188,11 +189,11 @@ export class StepLister<S> {
     return { fallback, alternatives };
   }
 
-  private continuationsOf(call: ScheduledCall, state: RunState<S>): ScheduleStep[] {
-    const action = this.policy.actionOf(call.label);
+  #continuationsOf(call: ScheduledCall, state: RunState<S>): ScheduleStep[] {
+    const action = this.#policy.actionOf(call.label);
     if (call.fault === 'crash' || (!call.isBeforeCommit && !mayOvertake(state, call))) return [];
     if (call.held.length === 0) {
-      const limitMs = call.isRunning ? this.sleepLimitOf(call, state) : undefined;
+      const limitMs = call.isRunning ? this.#sleepLimitOf(call, state) : undefined;
       if (limitMs === undefined) return [];
       const id = `${call.name}: sleep#${call.countOf('sleep') + 1}`;
       return [step(id, actorOf(call), `${action} sleeps`, { type: 'sleep', call, limitMs })];
@@ -209,7 +210,7 @@ export class StepLister<S> {
       return [];
     const resumable = call.held.filter((held) => !isQueued(held, call, state.open));
     return resumable.map((held) => {
-      this.policy.observed.hasStoreChoices ||=
+      this.#policy.observed.hasStoreChoices ||=
         'storeCall' in held.pause && !!held.pause.storeCall.choices;
       const kind = `${action} ${held.place} ${held.statement}`;
       const move = { type: 'resume', call, held } as const;
@@ -218,7 +219,7 @@ export class StepLister<S> {
   }
 
   /** The time up to which the clock may move for a waiting call, or undefined if that is no use. */
-  private sleepLimitOf(call: ScheduledCall, state: RunState<S>): number | undefined {
+  #sleepLimitOf(call: ScheduledCall, state: RunState<S>): number | undefined {
     const { runtime, open, episode } = state;
     if (runtime?.autoAdvance !== true || runtime.isAdvancing || runtime.awaitsExternalStore)
       return undefined;
@@ -228,19 +229,19 @@ export class StepLister<S> {
     const isAnyHeld = open.some(({ held }) => held.length > 0);
     if (!isAnyHeld && episode.owesProgress()) return Infinity;
     const mayBackOff = next?.owner === call && call.countOf('sleep') < backoffsMax;
-    const allowedMs = this.policy.traitsOf(call.label).sleepsMs - call.sleptMs;
-    const limitMs = now + allowedMs + (mayBackOff ? backoffMsOf(this.policy) : 0);
+    const allowedMs = this.#policy.traitsOf(call.label).sleepsMs - call.sleptMs;
+    const limitMs = now + allowedMs + (mayBackOff ? backoffMsOf(this.#policy) : 0);
     const dueMs = runtime.isBusy ? now + 1 : Math.max(next!.dueMs, now + 1);
     return dueMs <= limitMs ? limitMs : undefined;
   }
 
-  private preemptionAt(
+  #preemptionAt(
     { move, kind }: ScheduleStep,
     next: ScheduleStep,
     { preemptions }: RunState<S>,
   ): Switch {
     // Reading the clock is like reading the store: the value can be stale by the first store call.
-    const passesTime = next.move.type === 'begin' && this.movesClock(next.move.label);
+    const passesTime = next.move.type === 'begin' && this.#movesClock(next.move.label);
     const isPromising =
       move.type !== 'resume' ||
       isBetweenStoreCalls(move.held) ||
@@ -250,15 +251,15 @@ export class StepLister<S> {
     return { place: kind, preemptions: 1, rank: (isPromising ? 0 : 2) + repeatRank };
   }
 
-  private movesClock(label: number): boolean {
-    return this.policy.passesTime(label) || this.policy.traitsOf(label).advancesTime === true;
+  #movesClock(label: number): boolean {
+    return this.#policy.passesTime(label) || this.#policy.traitsOf(label).advancesTime === true;
   }
 
   /** The faults, timers and choices of the store that can strike where `next` would continue. */
-  private disturbances(next: ScheduleStep, state: RunState<S>): ScheduleStep[] {
+  #disturbances(next: ScheduleStep, state: RunState<S>): ScheduleStep[] {
     const { move, id, actor } = next;
     const { runtime, open, faults, episode } = state;
-    if (move.type !== 'resume' || !this.policy.mayOverlap(move.call.label)) return [];
+    if (move.type !== 'resume' || !this.#policy.mayOverlap(move.call.label)) return [];
     const { call, held } = move;
     // The server commits without its client, so a fault here is the same as one before the reply.
     if (held.pause.kind === 'commit') return [];
@@ -273,9 +274,9 @@ export class StepLister<S> {
       for (const choice of held.pause.storeCall.choices?.() ?? [])
         if (mayOffer(choice, state)) add({ ...move, choice }, { preemptions: 1 }, choice.id);
     const mayFire = timer !== undefined && call.countOf('timer') < timersPerCallMax;
-    if (mayFire && this.policy.declared.timers === true)
+    if (mayFire && this.#policy.declared.timers === true)
       add({ type: 'timer', call }, { preemptions: 1 });
-    if (faults >= this.policy.faultsMax || !call.isRunning || !('storeCall' in held.pause))
+    if (faults >= this.#policy.faultsMax || !call.isRunning || !('storeCall' in held.pause))
       return steps;
     if (canFailAt(held.pause)) add({ type: 'fail', call, held }, { faults: 1 });
     // A database rolls back the transaction of a dead client, but would not notice this crash.
@@ -286,8 +287,9 @@ export class StepLister<S> {
     return steps;
   }
 
-  private begins(state: RunState<S>, wanted: string | undefined): ScheduleStep[] {
-    const { driver, policy } = this;
+  #begins(state: RunState<S>, wanted: string | undefined): ScheduleStep[] {
+    const driver = this.#driver;
+    const policy = this.#policy;
     const { episode, open, nextLabel } = state;
     const callsMax = policy.hasSpec ? episodeCallsMax : specFreeEpisodeCallsMax;
     const isFull = open.length >= openCallsMax || episode.calls.length >= callsMax;
@@ -301,7 +303,7 @@ export class StepLister<S> {
     return policy.labels.flatMap((label): ScheduleStep[] => {
       if (nextLabel !== undefined && nextLabel !== this.textOf(label)) return [];
       if (wanted !== undefined && wanted !== this.textOf(label)) return [];
-      if (isTimeStopped(state) && this.movesClock(label)) return [];
+      if (isTimeStopped(state) && this.#movesClock(label)) return [];
       const isContested = (): boolean => episode.wouldContest(open, label);
       if (
         open.length > 0
@@ -311,7 +313,7 @@ export class StepLister<S> {
         return [];
       const forecast = forecastOf(policy.outcomesOf(label));
       const { variant, target } = forecast ?? {};
-      const { sharing, isUnrelated } = this.relationOf(label, episode.calls);
+      const { sharing, isUnrelated } = this.#relationOf(label, episode.calls);
       const kind = `${policy.actionOf(label)}${forecast === undefined ? ' disabled' : ''} ${sharing}`;
       const rank = 1 + (forecast === undefined ? 2 : 0) + (isUnrelated ? 1 : 0);
       const isPredictable = target !== undefined && state.checkpoint !== undefined;
@@ -322,23 +324,23 @@ export class StepLister<S> {
   }
 
   /** For each argument of a label, the first call of the episode that has the same argument. */
-  private relationOf(
+  #relationOf(
     label: number,
     calls: readonly ScheduledCall[],
   ): { sharing: string; isUnrelated: boolean } {
-    const sharers = this.argumentIds[label]!.map((id) =>
-      calls.findIndex((call) => this.argumentIds[call.label]!.includes(id)),
+    const sharers = this.#argumentIds[label]!.map((id) =>
+      calls.findIndex((call) => this.#argumentIds[call.label]!.includes(id)),
     );
     // Arguments of different parameters, such as a worker and a token, differ even in a race.
-    const isComparable = this.parametersOf(label).some((name) =>
-      calls.some((call) => this.parametersOf(call.label).includes(name)),
+    const isComparable = this.#parametersOf(label).some((name) =>
+      calls.some((call) => this.#parametersOf(call.label).includes(name)),
     );
     const isUnrelated = isComparable && sharers.every((at) => at < 0);
     return { sharing: sharers.join(), isUnrelated };
   }
 
-  private parametersOf(label: number): readonly string[] {
-    return this.driver.options.parameterNames[this.policy.actionOf(label)] ?? [];
+  #parametersOf(label: number): readonly string[] {
+    return this.#driver.options.parameterNames[this.#policy.actionOf(label)] ?? [];
   }
 }
 

@@ -26,25 +26,27 @@ const movingClockAdvice =
 type Rerun<S> = (scheduler: Scheduler) => Promise<RunResult<S>>;
 
 export class StoreAssumptions<S> {
-  private hasSeenClockDependence = false;
+  #hasSeenClockDependence = false;
+  readonly #context: SearchContext<S>;
+  readonly #sequential: SequentialModel<S>;
 
-  constructor(
-    private readonly context: SearchContext<S>,
-    private readonly sequential: SequentialModel<S>,
-  ) {}
+  constructor(context: SearchContext<S>, sequential: SequentialModel<S>) {
+    this.#context = context;
+    this.#sequential = sequential;
+  }
 
   async review(result: RunResult<S>, rerun: Rerun<S>, isDetailed: boolean): Promise<RunResult<S>> {
-    const { policy, excuses } = this.context;
+    const { policy, excuses } = this.#context;
     const { run, failure } = result;
     if (run === undefined || failure === undefined) return result;
     const choice = run.undeclaredChoice;
-    if (choice && policy.excusesChoice(choice, () => this.isSilent(result, choice.call))) {
+    if (choice && policy.excusesChoice(choice, () => this.#isSilent(result, choice.call))) {
       const { name, next } = choice.undeclared!;
       excuses.addUndeclaredFault(failure.summary, { name, next });
       return { ...result, failure: undefined };
     }
     const mayMatter = run.assumesRequestTime && (policy.timesRequests || isDetailed);
-    if (!mayMatter || !(await this.dependsOnClock(result, rerun))) return result;
+    if (!mayMatter || !(await this.#dependsOnClock(result, rerun))) return result;
     if (!policy.timesRequests) return { ...result, failure: withHint(failure, stillClockHint) };
     const text = `only if requests take time: ${failure.summary}`;
     const details = { name: 'request-time', next: movingClockAdvice };
@@ -52,8 +54,8 @@ export class StoreAssumptions<S> {
     return { ...result, failure: undefined };
   }
 
-  private async dependsOnClock({ schedule }: RunResult<S>, rerun: Rerun<S>): Promise<boolean> {
-    const { policy, driver } = this.context;
+  async #dependsOnClock({ schedule }: RunResult<S>, rerun: Rerun<S>): Promise<boolean> {
+    const { policy, driver } = this.#context;
     const fails = async (): Promise<boolean> =>
       (await rerun(new ReplayScheduler(schedule.decisions))).failure !== undefined;
     policy.timesRequests = !policy.timesRequests;
@@ -63,14 +65,14 @@ export class StoreAssumptions<S> {
       policy.timesRequests = !policy.timesRequests;
     }
     // A failure that does not repeat at all says nothing about the clock.
-    this.hasSeenClockDependence ||= await fails();
-    return this.hasSeenClockDependence;
+    this.#hasSeenClockDependence ||= await fails();
+    return this.#hasSeenClockDependence;
   }
 
   /** Whether a call has only omitted work, and left no sign of that in its reply or anywhere else. */
-  private isSilent({ run, schedule }: RunResult<S>, call: ScheduledCall): boolean {
-    const { policy } = this.context;
-    const { likeness, runs } = this.sequential;
+  #isSilent({ run, schedule }: RunResult<S>, call: ScheduledCall): boolean {
+    const { policy } = this.#context;
+    const { likeness, runs } = this.#sequential;
     if (call.isRunning || call.hasThrown || policy.isExpected(call)) return false;
     const { calls } = run!;
     const labels = calls.slice(0, calls.indexOf(call) + 1).map(({ label }) => label);

@@ -30,36 +30,37 @@ interface Branch {
 /** A sequence of kinds of choice since a checkpoint, as a node of a trie. */
 class Pattern {
   runs = 0;
-  private readonly extensions = new Map<string, Pattern>();
-  private readonly groups = new Map<string | undefined, Group>();
+  readonly #extensions = new Map<string, Pattern>();
+  readonly #groups = new Map<string | undefined, Group>();
 
   constructor(readonly rank: number) {}
 
   extendedBy({ kind, rank }: Choice): Pattern {
-    let pattern = this.extensions.get(kind);
-    if (pattern === undefined) this.extensions.set(kind, (pattern = new Pattern(this.rank + rank)));
+    let pattern = this.#extensions.get(kind);
+    if (pattern === undefined)
+      this.#extensions.set(kind, (pattern = new Pattern(this.rank + rank)));
     return pattern;
   }
 
   group(variant: string | undefined): Group {
-    let group = this.groups.get(variant);
-    if (group === undefined) this.groups.set(variant, (group = new Group(this)));
+    let group = this.#groups.get(variant);
+    if (group === undefined) this.#groups.set(variant, (group = new Group(this)));
     return group;
   }
 }
 
 /** First in, first out, ignoring branches that were meanwhile tried through another queue. */
 class BranchQueue {
-  private readonly branches: Branch[] = [];
-  private head = 0;
+  readonly #branches: Branch[] = [];
+  #head = 0;
 
   push(branch: Branch): void {
-    this.branches.push(branch);
+    this.#branches.push(branch);
   }
 
   peek(): Branch | undefined {
-    while (this.branches[this.head]?.isTried === true) this.head += 1;
-    return this.branches[this.head];
+    while (this.#branches[this.#head]?.isTried === true) this.#head += 1;
+    return this.#branches[this.#head];
   }
 }
 
@@ -81,25 +82,25 @@ class Start {
 /** Visits the starts breadth first, and leaves each once it has no branch within a level. */
 class Sweep {
   readonly depthByStart: Map<Start, number>;
-  private readonly unfinished: Iterator<Start, undefined>;
-  private current: Start | undefined;
+  readonly #unfinished: Iterator<Start, undefined>;
+  #current: Start | undefined;
 
   constructor(
     readonly level: number,
     root: Start,
   ) {
     this.depthByStart = new Map([[root, -1]]);
-    this.unfinished = this.depthByStart.keys();
-    this.current = this.unfinished.next().value;
+    this.#unfinished = this.depthByStart.keys();
+    this.#current = this.#unfinished.next().value;
   }
 
   next(): Branch | undefined {
     const { depthByStart, level } = this;
-    for (; this.current !== undefined; this.current = this.unfinished.next().value) {
-      const branch = this.current.firstWithin(level);
+    for (; this.#current !== undefined; this.#current = this.#unfinished.next().value) {
+      const branch = this.#current.firstWithin(level);
       if (branch !== undefined) return branch;
-      for (const each of this.current.successors)
-        if (!depthByStart.has(each)) depthByStart.set(each, depthByStart.get(this.current)! + 1);
+      for (const each of this.#current.successors)
+        if (!depthByStart.has(each)) depthByStart.set(each, depthByStart.get(this.#current)! + 1);
     }
     return undefined;
   }
@@ -158,53 +159,55 @@ const sumTo = (level: number, counts: readonly number[]): number =>
   counts.slice(0, level + 1).reduce((a, b) => a + b, 0);
 
 export class SystematicSearch {
-  private readonly checkpoints = new Map<string, Start>();
+  readonly #checkpoints = new Map<string, Start>();
   nondeterminism: Nondeterminism | undefined;
-  private readonly root = new Pattern(0);
-  private readonly firstStart = new Start(0);
-  private sweep: Sweep | undefined;
+  readonly #root = new Pattern(0);
+  readonly #firstStart = new Start(0);
+  #sweep: Sweep | undefined;
   /** The groups that have branches, indexed by their priority when they were queued. */
-  private readonly byPriority: Group[][] = [];
+  readonly #byPriority: Group[][] = [];
   /** For each checkpoint that some choice leads to, the first such choice. */
-  private readonly discoveries = new BranchQueue();
-  private readonly expectedCheckpoints = new Set<string>();
-  private runs = 0;
-  private branchCount = 0;
-  private readonly branchCountByLevel: number[];
-  private readonly pendingByLevel: number[];
+  readonly #discoveries = new BranchQueue();
+  readonly #expectedCheckpoints = new Set<string>();
+  #runs = 0;
+  #branchCount = 0;
+  readonly #branchCountByLevel: number[];
+  readonly #pendingByLevel: number[];
   /** The calls on the ways to all checkpoints. */
-  private pathCalls = 0;
+  #pathCalls = 0;
   /** The lowest level from which a branch was dropped. */
-  private droppedLevel = Infinity;
-  private hasStarted = false;
+  #droppedLevel = Infinity;
+  #hasStarted = false;
   /** The level of the current run, until it has passed all its points. */
-  private runningLevel = Infinity;
-  private runningStart = this.firstStart;
+  #runningLevel = Infinity;
+  #runningStart = this.#firstStart;
+  readonly #options: SystematicOptions;
 
-  constructor(private readonly options: SystematicOptions) {
-    this.pendingByLevel = options.bounds.map(() => 0);
-    this.branchCountByLevel = options.bounds.map(() => 0);
+  constructor(options: SystematicOptions) {
+    this.#options = options;
+    this.#pendingByLevel = options.bounds.map(() => 0);
+    this.#branchCountByLevel = options.bounds.map(() => 0);
   }
 
   /** The number of bounds, from the first, within which every schedule has been run. */
   get completedCount(): number {
-    if (!this.hasStarted || this.nondeterminism !== undefined) return 0;
-    return Math.min(this.openLevel, this.droppedLevel, this.runningLevel);
+    if (!this.#hasStarted || this.nondeterminism !== undefined) return 0;
+    return Math.min(this.openLevel, this.#droppedLevel, this.#runningLevel);
   }
 
   get reachedCheckpoints(): string[] {
-    return [...this.checkpoints.keys()];
+    return [...this.#checkpoints.keys()];
   }
 
   /** The lowest level that has an untried branch. */
   get openLevel(): number {
-    const level = this.hasStarted ? this.pendingByLevel.findIndex((count) => count > 0) : 0;
-    return level < 0 ? this.pendingByLevel.length : level;
+    const level = this.#hasStarted ? this.#pendingByLevel.findIndex((count) => count > 0) : 0;
+    return level < 0 ? this.#pendingByLevel.length : level;
   }
 
   /** The open bound, if it is complete from all `states` that are up to `depth` calls from the start. */
   get nearStart(): { bound: Cost; depth: number; states: number } | undefined {
-    const { sweep } = this;
+    const sweep = this.#sweep;
     if (sweep === undefined || sweep.level < this.completedCount) return undefined;
     sweep.next();
     const isOpen = (start: Start): boolean =>
@@ -212,12 +215,12 @@ export class SystematicSearch {
     const starts = [...sweep.depthByStart];
     const depth = (starts.find(([start]) => isOpen(start))?.[1] ?? 0) - 1;
     const states = starts.filter(([, each]) => each >= 0 && each <= depth).length;
-    return states === 0 ? undefined : { bound: this.options.bounds[sweep.level]!, depth, states };
+    return states === 0 ? undefined : { bound: this.#options.bounds[sweep.level]!, depth, states };
   }
 
   pendingWithin(level: number): number {
     if (this.nondeterminism !== undefined) return 0;
-    return this.hasStarted ? sumTo(level, this.pendingByLevel) : 1;
+    return this.#hasStarted ? sumTo(level, this.#pendingByLevel) : 1;
   }
 
   /**
@@ -225,16 +228,16 @@ export class SystematicSearch {
    * checkpoints, by assuming that the untried calls and the unreached checkpoints branch like the others.
    */
   estimateCalls(level: number, checkpointCount: number): number {
-    const known = this.checkpoints.size || 1;
-    const [lowest = 0, pendingLowest = 0] = [this.branchCountByLevel[0], this.pendingByLevel[0]];
-    const higher = sumTo(level, this.branchCountByLevel) - lowest;
+    const known = this.#checkpoints.size || 1;
+    const [lowest = 0, pendingLowest = 0] = [this.#branchCountByLevel[0], this.#pendingByLevel[0]];
+    const higher = sumTo(level, this.#branchCountByLevel) - lowest;
     const followers = higher / Math.max(1, lowest - pendingLowest);
     const unreached = Math.max(0, checkpointCount - known);
     const runs =
       this.pendingWithin(level) +
       pendingLowest * followers +
       ((unreached * lowest) / known) * (1 + followers);
-    return runs * (this.pathCalls / known + this.options.bounds[level]!.calls);
+    return runs * (this.#pathCalls / known + this.#options.bounds[level]!.calls);
   }
 
   /**
@@ -243,81 +246,81 @@ export class SystematicSearch {
    */
   next(order: 'novelty' | 'bound', level: number = this.openLevel): Scheduler | undefined {
     if (this.nondeterminism !== undefined) return undefined;
-    if (!this.hasStarted) {
-      this.hasStarted = true;
-      return this.schedulerFor(undefined);
+    if (!this.#hasStarted) {
+      this.#hasStarted = true;
+      return this.#schedulerFor(undefined);
     }
-    const branch = order === 'bound' ? this.nearestWithin(level) : this.mostNovel();
+    const branch = order === 'bound' ? this.#nearestWithin(level) : this.#mostNovel();
     if (branch === undefined) return undefined;
     branch.isTried = true;
-    this.pendingByLevel[branch.level]! -= 1;
+    this.#pendingByLevel[branch.level]! -= 1;
     branch.pattern.runs += 1;
-    return this.schedulerFor(branch);
+    return this.#schedulerFor(branch);
   }
 
   /** Call this after each run. `isWhole` is false if the run was interrupted. */
   endRun(isWhole: boolean): void {
-    if (!isWhole) this.drop(this.runningStart, this.runningLevel);
-    this.runningLevel = Infinity;
-    if (isWhole) this.checkRepeated?.();
+    if (!isWhole) this.#drop(this.#runningStart, this.#runningLevel);
+    this.#runningLevel = Infinity;
+    if (isWhole) this.#checkRepeated?.();
   }
 
-  private drop(start: Start, level: number): void {
+  #drop(start: Start, level: number): void {
     start.droppedLevel = Math.min(start.droppedLevel, level);
-    this.droppedLevel = Math.min(this.droppedLevel, level);
+    this.#droppedLevel = Math.min(this.#droppedLevel, level);
   }
 
   /** Reports the current run if it ended before the pick that it was meant to change. */
-  private checkRepeated: (() => void) | undefined;
+  #checkRepeated: (() => void) | undefined;
 
-  private nearestWithin(level: number): Branch | undefined {
-    if (this.sweep?.level !== level) this.sweep = new Sweep(level, this.firstStart);
-    return this.sweep.next();
+  #nearestWithin(level: number): Branch | undefined {
+    if (this.#sweep?.level !== level) this.#sweep = new Sweep(level, this.#firstStart);
+    return this.#sweep.next();
   }
 
-  private mostNovel(): Branch | undefined {
-    this.runs += 1;
-    const discovery = this.runs % runsPerDiscovery === 0 ? this.discoveries.peek() : undefined;
+  #mostNovel(): Branch | undefined {
+    this.#runs += 1;
+    const discovery = this.#runs % runsPerDiscovery === 0 ? this.#discoveries.peek() : undefined;
     if (discovery !== undefined) return discovery;
-    for (let priority = 0; priority < this.byPriority.length; priority += 1) {
-      const groups = this.byPriority[priority] ?? [];
+    for (let priority = 0; priority < this.#byPriority.length; priority += 1) {
+      const groups = this.#byPriority[priority] ?? [];
       for (let group = groups.shift(); group !== undefined; group = groups.shift()) {
         group.isQueued = false;
         const branch = group.peek();
         if (branch === undefined) continue;
         const isDue = group.priority <= priority;
         if (isDue) group.runs += 1;
-        this.enqueue(group);
+        this.#enqueue(group);
         if (isDue) return branch;
       }
     }
     return undefined;
   }
 
-  private enqueue(group: Group): void {
-    if (!group.isQueued) (this.byPriority[group.priority] ??= []).push(group);
+  #enqueue(group: Group): void {
+    if (!group.isQueued) (this.#byPriority[group.priority] ??= []).push(group);
     group.isQueued = true;
   }
 
-  private schedulerFor(branch: Branch | undefined): Scheduler {
+  #schedulerFor(branch: Branch | undefined): Scheduler {
     const planned = branch === undefined ? [] : [...branch.trail.slice(0, branch.depth), branch.id];
     const trail: string[] = [];
     let { cost, pattern, start } = branch ?? {
       cost: noCost,
-      pattern: this.root,
-      start: this.firstStart,
+      pattern: this.#root,
+      start: this.#firstStart,
     };
     /** The picks up to and including the first call since the last checkpoint. */
     let startDepth = 0;
     let lastCheckpoint = '';
     let isPruned = false;
-    this.runningLevel = branch?.level ?? 0;
-    this.runningStart = start;
+    this.#runningLevel = branch?.level ?? 0;
+    this.#runningStart = start;
     const diverge = (found: string): void => {
       this.nondeterminism ??= { after: [...trail], expected: planned[trail.length]!, found };
       isPruned = true;
     };
-    this.checkRepeated = () => void (trail.length < planned.length && diverge('the run ended'));
+    this.#checkRepeated = () => void (trail.length < planned.length && diverge('the run ended'));
     const repeat = <C extends Choice>(point: Point<C>): C | undefined => {
       const id = planned[trail.length];
       if (point.fallback && keyOf(point.fallback) === id) return point.fallback;
@@ -328,21 +331,21 @@ export class SystematicSearch {
     const branchAt = (point: Point): void => {
       const { checkpoint } = point;
       if (checkpoint !== undefined) {
-        isPruned = this.checkpoints.has(checkpoint);
-        const reached = this.startAt(checkpoint, start.calls + cost.calls);
+        isPruned = this.#checkpoints.has(checkpoint);
+        const reached = this.#startAt(checkpoint, start.calls + cost.calls);
         start.successors.add(reached);
-        [cost, pattern, start] = [noCost, this.root, reached];
+        [cost, pattern, start] = [noCost, this.#root, reached];
       }
       if (isPruned) return;
       const isOwned =
-        this.options.owns?.(`${lastCheckpoint} ${trail[startDepth - 1] ?? ''}`) ?? true;
+        this.#options.owns?.(`${lastCheckpoint} ${trail[startDepth - 1] ?? ''}`) ?? true;
       for (const choice of point.alternatives()) {
         const total = sum(cost, choice.cost);
         if (choice.isSampledOnly === true) continue;
         if (!isOwned && !isWithin(total, { ...noCost, calls: 1 })) continue;
         const depth = trail.length;
         const place = { trail, depth, cost: total, pattern, start };
-        this.add(choice, place, depth - startDepth > picksMax);
+        this.#add(choice, place, depth - startDepth > picksMax);
       }
     };
     return {
@@ -358,24 +361,20 @@ export class SystematicSearch {
     };
   }
 
-  private startAt(checkpoint: string, calls: number): Start {
-    if (!this.checkpoints.has(checkpoint)) {
-      this.checkpoints.set(checkpoint, new Start(calls));
-      this.pathCalls += calls;
+  #startAt(checkpoint: string, calls: number): Start {
+    if (!this.#checkpoints.has(checkpoint)) {
+      this.#checkpoints.set(checkpoint, new Start(calls));
+      this.#pathCalls += calls;
     }
-    return this.checkpoints.get(checkpoint)!;
+    return this.#checkpoints.get(checkpoint)!;
   }
 
-  private add(
-    choice: Choice,
-    place: Omit<Branch, 'id' | 'level' | 'isTried'>,
-    isTooDeep: boolean,
-  ): void {
+  #add(choice: Choice, place: Omit<Branch, 'id' | 'level' | 'isTried'>, isTooDeep: boolean): void {
     const { trail, depth, cost, start } = place;
-    const level = this.options.bounds.findIndex((bound) => isWithin(cost, bound));
+    const level = this.#options.bounds.findIndex((bound) => isWithin(cost, bound));
     if (level < 0) return;
-    if (isTooDeep || (this.branchCount >= branchesMax && level > this.openLevel)) {
-      this.drop(start, level);
+    if (isTooDeep || (this.#branchCount >= branchesMax && level > this.openLevel)) {
+      this.#drop(start, level);
       return;
     }
     const pattern = place.pattern.extendedBy(choice);
@@ -383,15 +382,15 @@ export class SystematicSearch {
     // A search makes millions of these, and a spread is several times as slow.
     const branch = { trail, depth, id, cost, level, pattern, start, isTried: false };
     const group = pattern.group(choice.variant);
-    this.branchCount += 1;
-    this.branchCountByLevel[level]! += 1;
-    this.pendingByLevel[level]! += 1;
+    this.#branchCount += 1;
+    this.#branchCountByLevel[level]! += 1;
+    this.#pendingByLevel[level]! += 1;
     (start.byLevel[level] ??= new BranchQueue()).push(branch);
     group.push(branch);
-    this.enqueue(group);
+    this.#enqueue(group);
     const { leadsTo } = choice;
-    if (leadsTo === undefined || this.expectedCheckpoints.has(leadsTo)) return;
-    this.expectedCheckpoints.add(leadsTo);
-    if (!this.checkpoints.has(leadsTo)) this.discoveries.push(branch);
+    if (leadsTo === undefined || this.#expectedCheckpoints.has(leadsTo)) return;
+    this.#expectedCheckpoints.add(leadsTo);
+    if (!this.#checkpoints.has(leadsTo)) this.#discoveries.push(branch);
   }
 }

@@ -43,9 +43,9 @@ export interface LocateOptions {
 
 export class UncaughtErrors {
   /** The first few distinct errors, by message. */
-  private readonly errors = new Map<string, ThrownError>();
-  private readonly reported = new Set<string>();
-  private onLocated: ((message: string, located: LocatedError) => void) | undefined;
+  readonly #errors = new Map<string, ThrownError>();
+  readonly #reported = new Set<string>();
+  #onLocated: ((message: string, located: LocatedError) => void) | undefined;
 
   readonly addException = (thrown: unknown): void => this.#add(thrown, errorOf(thrown));
 
@@ -56,8 +56,8 @@ export class UncaughtErrors {
     // Code that leaves a failed store call unhandled ends its process, which is just a crash.
     if (thrown instanceof InjectedFault) return;
     const { message } = error;
-    if (this.errors.size < uncaughtErrorsMax && !this.errors.has(message))
-      this.errors.set(message, error);
+    if (this.#errors.size < uncaughtErrorsMax && !this.#errors.has(message))
+      this.#errors.set(message, error);
     const origin = currentOrigin();
     const session = origin?.session;
     if (origin === undefined || session === undefined) return;
@@ -65,19 +65,19 @@ export class UncaughtErrors {
       origin.describe?.(rejectionOf(error)) ??
       Session.failure(session.driver, session, rejectionOf(error));
     const delayMs = performance.now() - (origin.endedAt ?? Infinity);
-    this.onLocated?.(message, { failure, origin, delayMs: Math.max(0, delayMs) });
+    this.#onLocated?.(message, { failure, origin, delayMs: Math.max(0, delayMs) });
   }
 
   /** Repeats the replay, and returns a failure with a path for each error that recurs. */
   async locate({ rerun, shrink, signal }: LocateOptions): Promise<ReplayFailure[]> {
     // Node reports unhandled rejections only once the microtask queue is empty.
     await setImmediate();
-    if (this.errors.size === 0 || signal.aborted) return [];
+    if (this.#errors.size === 0 || signal.aborted) return [];
     return withOriginTracking(async () => {
-      const unlocatedMessages = new Set(this.errors.keys());
+      const unlocatedMessages = new Set(this.#errors.keys());
       const locatedByMessage = new Map<string, LocatedError>();
       const allLocated = new AbortController();
-      this.onLocated = (message, located) => {
+      this.#onLocated = (message, located) => {
         if (!unlocatedMessages.delete(message)) return;
         locatedByMessage.set(message, located);
         if (unlocatedMessages.size > 0) return;
@@ -90,8 +90,8 @@ export class UncaughtErrors {
       await wait(lateErrorWaitMs, stopSignal);
       const failures: ReplayFailure[] = [];
       for (const [message, { failure, delayMs }] of locatedByMessage) {
-        this.reported.add(message);
-        failures.push(await shrink(failure(), (run) => this.detectError(run, message, delayMs)));
+        this.#reported.add(message);
+        failures.push(await shrink(failure(), (run) => this.#detectError(run, message, delayMs)));
       }
       return failures;
     });
@@ -101,22 +101,22 @@ export class UncaughtErrors {
   async takeUnlocatedFailures(): Promise<ReplayFailure[]> {
     await setImmediate();
     const failures = this.unlocatedFailures();
-    for (const message of this.errors.keys()) this.reported.add(message);
+    for (const message of this.#errors.keys()) this.#reported.add(message);
     return failures;
   }
 
   /** Failures, without a path, for the errors that have not been reported. */
   unlocatedFailures(): ReplayFailure[] {
-    const remaining = [...this.errors].filter(([message]) => !this.reported.has(message));
+    const remaining = [...this.#errors].filter(([message]) => !this.#reported.has(message));
     return remaining.map(([, error]) => ({ ...rejectionOf(error), differences: [] }));
   }
 
-  private detectError(run: RunCase, message: string, delayMs: number): RunCase {
+  #detectError(run: RunCase, message: string, delayMs: number): RunCase {
     return async (failing) => {
       const origin: Origin = {};
       const errorSeen = new AbortController();
       let failure: LocatedError['failure'] | undefined;
-      this.onLocated = (otherMessage, located) => {
+      this.#onLocated = (otherMessage, located) => {
         if (otherMessage !== message || located.origin !== origin) return;
         failure ??= located.failure;
         errorSeen.abort();

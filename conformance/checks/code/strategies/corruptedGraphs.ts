@@ -53,11 +53,13 @@ export function corruptedGraphs(
 export class VisibleGraph {
   readonly #reader: RowReader;
   readonly #width: number;
+  readonly #binding: CodeBinding;
 
   constructor(
     readonly graph: StateGraph,
-    private readonly binding: CodeBinding,
+    binding: CodeBinding,
   ) {
+    this.#binding = binding;
     this.#reader = new RowReader(graph.values, graph.variables, binding.hidden);
     this.#width = graph.variables.length;
   }
@@ -67,7 +69,7 @@ export class VisibleGraph {
    */
   findEdge(predicate: (edge: number) => boolean): number | undefined {
     const { initial, edgeTarget } = this.graph;
-    const { binding } = this;
+    const binding = this.#binding;
     // A binding with `decode` can start in any state, so the states behind ignored steps are
     // replayed too.
     const { decodes } = capabilitiesOf(binding);

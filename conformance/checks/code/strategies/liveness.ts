@@ -95,19 +95,22 @@ class LivenessCheck {
   readonly #isIgnored: Uint8Array;
   /** For each edge, how often the code left it for another. This selects the next choice to try. */
   readonly #deviations = new Map<number, number>();
+  readonly #program: Program;
+  readonly #driver: Driver;
+  readonly #options: DriverOptions;
+  readonly #requested: Uint8Array;
 
-  constructor(
-    private readonly program: Program,
-    private readonly driver: Driver,
-    private readonly options: DriverOptions,
-    private readonly requested: Uint8Array,
-  ) {
+  constructor(program: Program, driver: Driver, options: DriverOptions, requested: Uint8Array) {
+    this.#program = program;
+    this.#driver = driver;
+    this.#options = options;
+    this.#requested = requested;
     this.#isIgnored = ignoredLabels(driver.graph, driver.binding.ignored);
   }
 
   async run(): Promise<LivenessResult> {
-    const { driver } = this;
-    const { signal = new AbortController().signal } = this.options;
+    const driver = this.#driver;
+    const { signal = new AbortController().signal } = this.#options;
     const starts: number[] = [];
     for (const node of driver.graph.initial) {
       if (this.#takenEdges(node).length > 0) starts.push(node);
@@ -131,29 +134,30 @@ class LivenessCheck {
   }
 
   #takenEdges(node: number): number[] {
-    return edgesOf(this.driver, [node]).filter((edge) => this.driver.coverage.has(edge));
+    return edgesOf(this.#driver, [node]).filter((edge) => this.#driver.coverage.has(edge));
   }
 
   /** The edges of the actions that the code implements and has never taken from this node. */
   #refusedEdges(node: number): number[] {
-    const { edgeLabel } = this.driver.graph;
+    const { edgeLabel } = this.#driver.graph;
     const takenLabels = new Set(this.#takenEdges(node).map((edge) => edgeLabel[edge]));
-    return edgesOf(this.driver, [node]).filter(
+    return edgesOf(this.#driver, [node]).filter(
       (edge) => !takenLabels.has(edgeLabel[edge]) && this.#isIgnored[edgeLabel[edge]!] === 0,
     );
   }
 
   /** The nodes that the code has reached, except those on the bound, whose steps are unknown. */
   #reachedNodes(starts: readonly number[]): number[] {
-    const { graph } = this.driver;
+    const { graph } = this.#driver;
     const nodes = new Set(starts);
     for (const node of nodes)
       for (const edge of this.#takenEdges(node)) nodes.add(graph.edgeTarget[edge]!);
-    return [...nodes].filter((node) => !isOnBound(graph, this.options.boundedLeaves, node));
+    return [...nodes].filter((node) => !isOnBound(graph, this.#options.boundedLeaves, node));
   }
 
   *#findLasso(starts: readonly number[]): Generator<void, Lasso | undefined> {
-    const { program, driver } = this;
+    const program = this.#program;
+    const driver = this.#driver;
     const { edgeLabel, edgeTarget } = driver.graph;
     const stateOf = graphStateReader(program, driver.graph);
     const targetState = (edge: number): ReturnType<typeof stateOf> => stateOf(edgeTarget[edge]!);
@@ -175,12 +179,12 @@ class LivenessCheck {
   }
 
   #resultWithoutLasso(starts: readonly number[]): LivenessResult {
-    const isUntried = (edge: number): boolean => this.requested[edge] === 0;
+    const isUntried = (edge: number): boolean => this.#requested[edge] === 0;
     if (this.#reachedNodes(starts).some((node) => this.#refusedEdges(node).some(isUntried)))
       return undecided('the paths could not try every step in the states that the code reaches');
-    if (assumesMoreThanFairness(this.program))
+    if (assumesMoreThanFairness(this.#program))
       return undecided('the spec assumes more than WF and SF, which the code need not satisfy');
-    return { liveness: { edges: this.driver.coverage.replayed } };
+    return { liveness: { edges: this.#driver.coverage.replayed } };
   }
 
   /** Runs `steer` unless the code starts elsewhere. Returns a mismatch with the model, if any. */
@@ -189,7 +193,7 @@ class LivenessCheck {
     steer: (execution: Execution) => Promise<void>,
   ): Promise<ReplayFailure | undefined> {
     const { failure } = await runAsOrigin(() =>
-      this.driver.execute(start, async (execution) => {
+      this.#driver.execute(start, async (execution) => {
         await execution.checkInitial();
         if (execution.checkRequestedStart?.() !== false) await steer(execution);
       }),
@@ -212,7 +216,7 @@ class LivenessCheck {
     for (let round = 0; round < attemptsMax; round += 1) {
       for (const [i, node] of cycle.entries()) {
         // With hidden variables, a refusal may be due to another node that looks the same.
-        if (execution.nodes.length > 1 || this.driver.isStopped) return false;
+        if (execution.nodes.length > 1 || this.#driver.isStopped) return false;
         for (const edge of this.#refusedEdges(node))
           if ((await this.#call(execution, edge)) !== undefined) return false;
         const next = cycle[(i + 1) % cycle.length]!;
@@ -226,7 +230,7 @@ class LivenessCheck {
   }
 
   #edgesBetween(from: number, to: number): number[] {
-    return this.#takenEdges(from).filter((edge) => this.driver.graph.edgeTarget[edge] === to);
+    return this.#takenEdges(from).filter((edge) => this.#driver.graph.edgeTarget[edge] === to);
   }
 
   #edgesAlong(nodes: readonly number[]): number[] {
@@ -248,19 +252,19 @@ class LivenessCheck {
   /** Makes the edge's call. Returns the edges that match its result, or undefined on a refusal. */
   async #call(execution: Execution, edge: number): Promise<readonly number[] | undefined> {
     const firstChoice = this.#deviations.get(edge) ?? 0;
-    this.requested[edge] = 1;
+    this.#requested[edge] = 1;
     const step = await execution.take(edge, (choices) =>
       choices.map((_, i) => (firstChoice + i) % choices.length),
     );
     if (typeof step === 'string') return undefined;
-    this.driver.coverage.cover(step.edges.includes(edge) ? edge : step.edges[0]!);
+    this.#driver.coverage.cover(step.edges.includes(edge) ? edge : step.edges[0]!);
     return step.edges;
   }
 
   #describe({ property, prefix, cycle }: Lasso): ReplayFailure {
-    const { graph, binding } = this.driver;
+    const { graph, binding } = this.#driver;
     const { columns } = new RowReader(graph.values, graph.variables, binding.hidden);
-    const locator = new FailureLocator(graph, this.options.parameterNames, columns);
+    const locator = new FailureLocator(graph, this.#options.parameterNames, columns);
     const loop = cycle.length === 1 ? [] : this.#edgesAlong([...cycle, cycle[0]!]);
     const path = [...this.#edgesAlong(prefix), ...loop].map((edge) => ({ edge }));
     // Without `failing`, the path is not shrunk or saved as a trace, on which the code would pass.

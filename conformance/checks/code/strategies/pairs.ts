@@ -61,42 +61,44 @@ export interface Exploration {
 }
 
 export class PairReplay<S> {
-  private warning: string | undefined;
-  private readonly expansion: Expansion<S>;
+  #warning: string | undefined;
+  readonly #expansion: Expansion<S>;
   /** The first pair with each key. */
-  private readonly pairByKey = new Map<string, number>();
+  readonly #pairByKey = new Map<string, number>();
   /** For each key of a state with private fields, the number of extra states that were expanded. */
-  private readonly extraByKey = new Map<string, number>();
-  private extraTotal = 0;
-  private readonly keyAudit = new KeyAudit();
+  readonly #extraByKey = new Map<string, number>();
+  #extraTotal = 0;
+  readonly #keyAudit = new KeyAudit();
   /**
    * Parallel arrays, indexed by pair: the node, the code state (until it is expanded), and the
    * parent and step by which the pair was reached.
    */
-  private readonly nodes: number[] = [];
-  private readonly states: (S | undefined)[] = [];
-  private readonly parents: number[] = [];
-  private readonly steps: (PathEdge | undefined)[] = [];
-  private readonly pairCountByNode: Uint32Array;
-  private readonly growth = new StateGrowth();
-  private currentPair = -1;
+  readonly #nodes: number[] = [];
+  readonly #states: (S | undefined)[] = [];
+  readonly #parents: number[] = [];
+  readonly #steps: (PathEdge | undefined)[] = [];
+  readonly #pairCountByNode: Uint32Array;
+  readonly #growth = new StateGrowth();
+  #currentPair = -1;
+  readonly #context: PureReplayContext<S>;
+  readonly #options: ExploreOptions;
 
-  constructor(
-    private readonly context: PureReplayContext<S>,
-    private readonly options: ExploreOptions,
-  ) {
-    this.pairCountByNode = new Uint32Array(context.graph.nodeCount);
-    this.expansion = new Expansion(context, (step, result) => {
-      const pair = this.enqueue(context.graph.edgeTarget[step.edge]!, result, step);
-      if (pair !== undefined) options.recording?.addStep(this.currentPair, pair, step);
+  constructor(context: PureReplayContext<S>, options: ExploreOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#pairCountByNode = new Uint32Array(context.graph.nodeCount);
+    this.#expansion = new Expansion(context, (step, result) => {
+      const pair = this.#enqueue(context.graph.edgeTarget[step.edge]!, result, step);
+      if (pair !== undefined) options.recording?.addStep(this.#currentPair, pair, step);
     });
   }
 
   *run(): Pausable<Exploration> {
-    const { context, growth } = this;
-    const { onProgress, pairsMax, recording, distinct } = this.options;
+    const context = this.#context;
+    const growth = this.#growth;
+    const { onProgress, pairsMax, recording, distinct } = this.#options;
     for (const { state, node } of context.compareInitial()) {
-      const pair = this.enqueue(node, state, undefined);
+      const pair = this.#enqueue(node, state, undefined);
       if (pair !== undefined) recording?.addInitial(pair, node);
     }
     const row = new Int32Array(context.width).fill(-1);
@@ -105,7 +107,7 @@ export class PairReplay<S> {
       (context.graph.nodeCount + failedExtraPairsMax) * (reportsAll ? continuedPairsFactor : 1);
     let pairIndex = 0;
     let reason: string | undefined;
-    for (; pairIndex < this.nodes.length && !context.shouldStop; pairIndex += 1) {
+    for (; pairIndex < this.#nodes.length && !context.shouldStop; pairIndex += 1) {
       if (pairIndex > failedPairsMax && (distinct?.hasFailed ?? context.log.total > 0)) {
         if (reportsAll) reason = `the code has more than ${failedPairsMax} states`;
         break;
@@ -115,75 +117,75 @@ export class PairReplay<S> {
           ? yield
           : `limit reached after exploring ${pairsMax} pairs of a model state and a code state`;
       if (reason !== undefined) break;
-      this.currentPair = pairIndex;
-      const node = this.nodes[pairIndex]!;
-      const state = this.states[pairIndex] as S;
-      this.states[pairIndex] = undefined;
-      if (pairIndex % progressEvery === 0) onProgress?.(pairIndex, this.nodes.length, growth.note);
+      this.#currentPair = pairIndex;
+      const node = this.#nodes[pairIndex]!;
+      const state = this.#states[pairIndex] as S;
+      this.#states[pairIndex] = undefined;
+      if (pairIndex % progressEvery === 0) onProgress?.(pairIndex, this.#nodes.length, growth.note);
       if (context.isLeaf(node)) continue;
-      if (context.readRow(state, row, this.location, node))
-        this.expansion.expand(state, node, this.location);
+      if (context.readRow(state, row, this.#location, node))
+        this.#expansion.expand(state, node, this.#location);
     }
-    onProgress?.(pairIndex, this.nodes.length);
-    const warning = this.warning ?? this.keyAudit.warning;
-    if (this.expansion.hasMetIgnoredStep) recording?.markInexact(ignoredStepReason);
+    onProgress?.(pairIndex, this.#nodes.length);
+    const warning = this.#warning ?? this.#keyAudit.warning;
+    if (this.#expansion.hasMetIgnoredStep) recording?.markInexact(ignoredStepReason);
     if (warning !== undefined) recording?.markInexact(warning);
     const unfinished = reason === undefined ? undefined : { reason, next: growth.advice };
     return { pairs: pairIndex, unfinished, warning };
   }
 
-  private readonly location: LazyLocation = () =>
-    this.currentPair < 0
+  readonly #location: LazyLocation = () =>
+    this.#currentPair < 0
       ? {}
-      : this.context.locator.describeNode(
-          this.nodes[this.currentPair]!,
-          this.pathTo(this.currentPair),
+      : this.#context.locator.describeNode(
+          this.#nodes[this.#currentPair]!,
+          this.#pathTo(this.#currentPair),
         );
 
-  private pathTo(pair: number): PathEdge[] {
+  #pathTo(pair: number): PathEdge[] {
     const path: PathEdge[] = [];
-    for (let at = pair; at >= 0; at = this.parents[at]!) {
-      const step = this.steps[at];
+    for (let at = pair; at >= 0; at = this.#parents[at]!) {
+      const step = this.#steps[at];
       if (step !== undefined) path.push(step);
     }
     return path.reverse();
   }
 
   /** Returns the number of the pair, unless it is beyond the limit or has no key. */
-  private enqueue(node: number, state: S, step: PathEdge | undefined): number | undefined {
-    if (this.nodes.length > this.options.pairsMax) return undefined;
+  #enqueue(node: number, state: S, step: PathEdge | undefined): number | undefined {
+    if (this.#nodes.length > this.#options.pairsMax) return undefined;
     let key: string;
     try {
-      key = `${node} ${stateKey(this.context.binding, state)}`;
+      key = `${node} ${stateKey(this.#context.binding, state)}`;
     } catch (error) {
-      this.context.reportException(new BindingCallError('key', error), undefined, this.location);
+      this.#context.reportException(new BindingCallError('key', error), undefined, this.#location);
       return undefined;
     }
-    if (this.context.binding.key !== undefined) this.keyAudit.add(key, state);
-    if (!this.isNew(key, state)) return this.pairByKey.get(key);
-    const count = (this.pairCountByNode[node]! += 1);
-    this.growth.add(node, count, state);
-    this.nodes.push(node);
-    this.states.push(state);
-    this.parents.push(step === undefined ? -1 : this.currentPair);
-    return this.steps.push(step) - 1;
+    if (this.#context.binding.key !== undefined) this.#keyAudit.add(key, state);
+    if (!this.#isNew(key, state)) return this.#pairByKey.get(key);
+    const count = (this.#pairCountByNode[node]! += 1);
+    this.#growth.add(node, count, state);
+    this.#nodes.push(node);
+    this.#states.push(state);
+    this.#parents.push(step === undefined ? -1 : this.#currentPair);
+    return this.#steps.push(step) - 1;
   }
 
-  private isNew(key: string, state: S): boolean {
-    if (!this.pairByKey.has(key)) {
-      this.pairByKey.set(key, this.nodes.length);
-      if (this.context.binding.key === undefined && hasPrivateFields(state))
-        this.extraByKey.set(key, 0);
+  #isNew(key: string, state: S): boolean {
+    if (!this.#pairByKey.has(key)) {
+      this.#pairByKey.set(key, this.#nodes.length);
+      if (this.#context.binding.key === undefined && hasPrivateFields(state))
+        this.#extraByKey.set(key, 0);
       return true;
     }
-    const extra = this.extraByKey.get(key);
+    const extra = this.#extraByKey.get(key);
     if (extra === undefined) return false;
-    if (extra >= extraPerKeyMax || this.extraTotal >= extraTotalMax) {
-      this.warning = privateFieldsWarning;
+    if (extra >= extraPerKeyMax || this.#extraTotal >= extraTotalMax) {
+      this.#warning = privateFieldsWarning;
       return false;
     }
-    this.extraByKey.set(key, extra + 1);
-    this.extraTotal += 1;
+    this.#extraByKey.set(key, extra + 1);
+    this.#extraTotal += 1;
     return true;
   }
 }

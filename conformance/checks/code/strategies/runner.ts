@@ -48,19 +48,20 @@ export class ConcurrentRunner {
   #diverged = 0;
   #undecided = 0;
   #yieldedAt = performance.now();
+  readonly #driver: Driver;
+  readonly #options: RunnerOptions;
 
-  constructor(
-    private readonly driver: Driver,
-    private readonly options: RunnerOptions,
-  ) {
+  constructor(driver: Driver, options: RunnerOptions) {
+    this.#driver = driver;
+    this.#options = options;
     this.lanes = options.lanes ?? driver.instancesMax;
   }
 
   get shouldStop(): boolean {
-    const { maxFailures = maxFailuresDefault } = this.options;
+    const { maxFailures = maxFailuresDefault } = this.#options;
     const failed = this.#failed;
-    if (this.driver.isStopped || failed.length >= maxFailures) return true;
-    if (failed.length > 0 && this.driver.isBroken) return true;
+    if (this.#driver.isStopped || failed.length >= maxFailures) return true;
+    if (failed.length > 0 && this.#driver.isBroken) return true;
     // An instance that timed out may still be running, so if only one may exist at a time, no other
     // can start.
     return this.lanes === 1 && failed.some(({ failure }) => failure.kind === 'no-answer');
@@ -85,7 +86,7 @@ export class ConcurrentRunner {
 
   /** Runs `work`, releases the driver and returns the combined result. */
   async runToResult(work: () => Promise<void>): Promise<PartOfType<'paths'>> {
-    const { driver } = this;
+    const driver = this.#driver;
     await work().finally(() => driver.release());
     const reason = this.#inconclusiveReason();
     return {
@@ -101,19 +102,19 @@ export class ConcurrentRunner {
   }
 
   #recordResult(number: number, { verdict, steps, failure }: PathResult): void {
-    this.options.onProgress?.(this.#paths);
+    this.#options.onProgress?.(this.#paths);
     this.steps += steps;
     // `distinct` keeps the others, of which there may be very many.
     const isKept =
-      !this.options.distinct || this.#failed.length === 0 || failure?.kind === 'no-answer';
+      !this.#options.distinct || this.#failed.length === 0 || failure?.kind === 'no-answer';
     if (failure !== undefined && isKept) this.#failed.push({ number, failure });
-    if (failure !== undefined) this.options.onFailure?.(failure);
+    if (failure !== undefined) this.#options.onFailure?.(failure);
     if (verdict === 'diverged') this.#diverged += 1;
     if (verdict === 'unknown') this.#undecided += 1;
   }
 
   #inconclusiveReason(): string | undefined {
-    if (this.driver.isStopped) return `the run was stopped after ${this.#paths} paths`;
+    if (this.#driver.isStopped) return `the run was stopped after ${this.#paths} paths`;
     if (this.#undecided === 0) return undefined;
     return `${this.#undecided} paths could not be followed within the restart limit`;
   }

@@ -76,24 +76,26 @@ export async function runAdaptiveTours(
 const tourLengthMax = 200;
 
 class AdaptiveTourPlanner {
-  private readonly tried: Uint8Array;
+  readonly #tried: Uint8Array;
+  readonly #driver: Driver;
 
-  constructor(private readonly driver: Driver) {
+  constructor(driver: Driver) {
+    this.#driver = driver;
     const { graph, binding } = driver;
     const ignored = ignoredLabels(graph, binding.ignored);
-    this.tried = Uint8Array.from(
+    this.#tried = Uint8Array.from(
       graph.edgeLabel,
       (label, edge) => ignored[label]! | driver.coverage.taken[edge]!,
     );
   }
 
   markTried(edges: Int32Array): void {
-    for (const edge of edges) this.tried[edge] = 1;
+    for (const edge of edges) this.#tried[edge] = 1;
   }
 
   /** Repeats a breadth-first search along the edges taken, until nothing is left to try. */
   *tours(): Generator<Path, void, void> {
-    const { graph, coverage } = this.driver;
+    const { graph, coverage } = this.#driver;
     const visited = new Set<number>();
     for (let foundUntriedEdge = true; foundUntriedEdge;) {
       foundUntriedEdge = false;
@@ -102,12 +104,12 @@ class AdaptiveTourPlanner {
         const [first, end] = [graph.edgeOffset[node]!, graph.edgeOffset[node + 1]!];
         // Disabled actions are tested only in states that a tour visits, so final states need a
         // tour too.
-        if (first === end && !visited.has(node)) yield this.pathTo(node, reachedBy);
+        if (first === end && !visited.has(node)) yield this.#pathTo(node, reachedBy);
         visited.add(node);
         for (let edge = first; edge < end; edge += 1) {
-          if (this.tried[edge] === 0) {
+          if (this.#tried[edge] === 0) {
             foundUntriedEdge = true;
-            yield this.extendPath(this.pathTo(node, reachedBy), edge);
+            yield this.#extendPath(this.#pathTo(node, reachedBy), edge);
           }
           const target = graph.edgeTarget[edge]!;
           if (coverage.has(edge) && !reachedBy.has(target)) reachedBy.set(target, edge);
@@ -116,12 +118,12 @@ class AdaptiveTourPlanner {
     }
   }
 
-  private pathTo(node: number, reachedBy: ReadonlyMap<number, number>): Path {
+  #pathTo(node: number, reachedBy: ReadonlyMap<number, number>): Path {
     const edges: number[] = [];
     let start = node;
     for (let edge = reachedBy.get(start)!; edge >= 0; edge = reachedBy.get(start)!) {
       edges.push(edge);
-      start = edgeSource(this.driver.graph, edge);
+      start = edgeSource(this.#driver.graph, edge);
     }
     return { start, edges: Int32Array.from(edges.reverse()) };
   }
@@ -129,14 +131,14 @@ class AdaptiveTourPlanner {
   /**
    * Extends the path with `edge`, and then with more untried edges in case the code follows them.
    */
-  private extendPath({ start, edges }: Path, edge: number): Path {
-    const { edgeOffset, edgeTarget } = this.driver.graph;
-    this.tried[edge] = 1;
+  #extendPath({ start, edges }: Path, edge: number): Path {
+    const { edgeOffset, edgeTarget } = this.#driver.graph;
+    this.#tried[edge] = 1;
     const extension = new Set([edge]);
     for (const last of extension) {
       const node = edgeTarget[last]!;
       let next = edgeOffset[node]!;
-      while (next < edgeOffset[node + 1]! && (this.tried[next] === 1 || extension.has(next)))
+      while (next < edgeOffset[node + 1]! && (this.#tried[next] === 1 || extension.has(next)))
         next += 1;
       if (next < edgeOffset[node + 1]! && extension.size < tourLengthMax) extension.add(next);
     }

@@ -85,30 +85,37 @@ class Walk {
    * The steps chosen in advance. `offers` says whether to check first that the code refuses the
    * disabled actions.
    */
-  private readonly plannedSteps: (PlannedStep & { readonly isLast?: boolean })[] = [];
+  readonly #plannedSteps: (PlannedStep & { readonly isLast?: boolean })[] = [];
   /** The nodes at which this walk has tested that the code refuses the disabled actions. */
-  private readonly refusalCheckedNodes = new Set<number>();
+  readonly #refusalCheckedNodes = new Set<number>();
   /** Labels that refining code has refused since its last step. */
-  private readonly declinedLabels = new Set<number>();
+  readonly #declinedLabels = new Set<number>();
+  readonly #driver: Driver;
+  readonly #chooser: EdgeChooser;
+  readonly #random: Random;
+  readonly #options: WalkOptions;
 
-  constructor(
-    private readonly driver: Driver,
-    private readonly chooser: EdgeChooser,
-    private readonly random: Random,
-    private readonly options: WalkOptions,
-  ) {}
+  constructor(driver: Driver, chooser: EdgeChooser, random: Random, options: WalkOptions) {
+    this.#driver = driver;
+    this.#chooser = chooser;
+    this.#random = random;
+    this.#options = options;
+  }
 
   run(): ReturnType<Driver['execute']> {
-    const { driver, chooser: guide, random, plannedSteps } = this;
-    const { depth } = this.options;
-    this.options.detours?.beginWalk();
+    const driver = this.#driver;
+    const guide = this.#chooser;
+    const random = this.#random;
+    const plannedSteps = this.#plannedSteps;
+    const { depth } = this.#options;
+    this.#options.detours?.beginWalk();
     return driver.execute(random.pick([...driver.graph.initial]), async (execution) => {
       await execution.checkInitial();
       for (let stepIndex = 0; stepIndex < depth && !driver.isStopped; stepIndex += 1) {
-        if (plannedSteps.length === 0) this.plan(execution, depth - stepIndex);
+        if (plannedSteps.length === 0) this.#plan(execution, depth - stepIndex);
         const { offers: checksDisabled, edge, isLast } = plannedSteps.shift()!;
         if (checksDisabled) await execution.checkDisabled();
-        if (edge < 0 || !(await this.step(execution, edge))) break;
+        if (edge < 0 || !(await this.#step(execution, edge))) break;
         if (isLast ?? guide.isDone(execution.nodes[0]!, random)) break;
       }
       await execution.settle?.();
@@ -119,12 +126,14 @@ class Walk {
    * Chooses the next step. For code in another process, which receives steps in batches, also
    * chooses all later steps that the model determines.
    */
-  private plan(execution: Execution, stepsMax: number): void {
-    const { chooser: guide, random, plannedSteps } = this;
+  #plan(execution: Execution, stepsMax: number): void {
+    const guide = this.#chooser;
+    const random = this.#random;
+    const plannedSteps = this.#plannedSteps;
     for (let { nodes } = execution; plannedSteps.length < stepsMax;) {
       const step = {
-        offers: this.shouldCheckDisabled(nodes),
-        edge: guide.next(nodes, random, this.options.detours),
+        offers: this.#shouldCheckDisabled(nodes),
+        edge: guide.next(nodes, random, this.#options.detours),
       };
       const next = execution.announce?.(nodes, step);
       if (next === undefined) return void plannedSteps.push(step);
@@ -136,11 +145,12 @@ class Walk {
     }
   }
 
-  private shouldCheckDisabled(nodes: Nodes): boolean {
-    const { driver, random, refusalCheckedNodes } = this;
-    const isRetest = random.below(retestOneIn) === 0;
+  #shouldCheckDisabled(nodes: Nodes): boolean {
+    const driver = this.#driver;
+    const refusalCheckedNodes = this.#refusalCheckedNodes;
+    const isRetest = this.#random.below(retestOneIn) === 0;
     const isLeaf = (node: number): boolean =>
-      isOnBound(driver.graph, this.options.boundedLeaves, node);
+      isOnBound(driver.graph, this.#options.boundedLeaves, node);
     if (!driver.offers || nodes.some(isLeaf)) return false;
     if (!isRetest && nodes.every((node) => refusalCheckedNodes.has(node))) return false;
     for (const node of nodes) refusalCheckedNodes.add(node);
@@ -151,8 +161,11 @@ class Walk {
    * Asks the code to take the edge. Returns false once refining code has refused everything that
    * the model allows here.
    */
-  private async step(execution: Execution, edge: number): Promise<boolean> {
-    const { driver, random, chooser: guide, declinedLabels } = this;
+  async #step(execution: Execution, edge: number): Promise<boolean> {
+    const driver = this.#driver;
+    const random = this.#random;
+    const guide = this.#chooser;
+    const declinedLabels = this.#declinedLabels;
     const { edgeLabel } = driver.graph;
     const step = await execution.take(edge, ({ length }) => random.permutation(length));
     // The refusal only shows that the code's hidden variables disable this edge.
@@ -160,7 +173,7 @@ class Walk {
     // Marks the edge even if the code never takes it, so that the walk does not keep requesting it.
     guide.markTaken(edge);
     if (step === 'declined') {
-      this.options.onDeclined?.(edge);
+      this.#options.onDeclined?.(edge);
       guide.avoid(edge);
       declinedLabels.add(edgeLabel[edge]!);
       return edgesOf(driver, execution.nodes).some((each) => !declinedLabels.has(edgeLabel[each]!));
@@ -180,60 +193,62 @@ class Walk {
  * not find every bug.
  */
 class EdgeChooser {
-  private readonly graph: StateGraph;
-  private readonly takenEdges: Uint8Array;
-  private readonly takenLabels: Uint8Array;
-  private readonly isLabelIgnored: Uint8Array;
+  readonly #graph: StateGraph;
+  readonly #takenEdges: Uint8Array;
+  readonly #takenLabels: Uint8Array;
+  readonly #isLabelIgnored: Uint8Array;
   /** Indexed by node: 1 if no untaken edge can be reached from it. */
-  private readonly exhaustedNodes: Uint8Array;
-  private readonly avoidedEdges = new Set<number>();
+  readonly #exhaustedNodes: Uint8Array;
+  readonly #avoidedEdges = new Set<number>();
 
   /** `isLabelIgnored` is 1 for each label whose edges are never taken. */
   constructor(graph: StateGraph, isLabelIgnored: Uint8Array) {
-    this.graph = graph;
-    this.isLabelIgnored = isLabelIgnored;
-    this.takenEdges = new Uint8Array(graph.edgeCount);
-    this.takenLabels = new Uint8Array(graph.labels.length);
-    this.exhaustedNodes = new Uint8Array(graph.nodeCount);
+    this.#graph = graph;
+    this.#isLabelIgnored = isLabelIgnored;
+    this.#takenEdges = new Uint8Array(graph.edgeCount);
+    this.#takenLabels = new Uint8Array(graph.labels.length);
+    this.#exhaustedNodes = new Uint8Array(graph.nodeCount);
   }
 
   copy(): EdgeChooser {
-    const copy = new EdgeChooser(this.graph, this.isLabelIgnored);
-    copy.takenEdges.set(this.takenEdges);
-    copy.takenLabels.set(this.takenLabels);
-    copy.exhaustedNodes.set(this.exhaustedNodes);
-    for (const edge of this.avoidedEdges) copy.avoidedEdges.add(edge);
+    const copy = new EdgeChooser(this.#graph, this.#isLabelIgnored);
+    copy.#takenEdges.set(this.#takenEdges);
+    copy.#takenLabels.set(this.#takenLabels);
+    copy.#exhaustedNodes.set(this.#exhaustedNodes);
+    for (const edge of this.#avoidedEdges) copy.#avoidedEdges.add(edge);
     return copy;
   }
 
   merge(other: EdgeChooser): void {
-    for (let i = 0; i < this.takenEdges.length; i += 1)
-      if (other.takenEdges[i] === 1) this.takenEdges[i] = 1;
-    for (let i = 0; i < this.takenLabels.length; i += 1)
-      if (other.takenLabels[i] === 1) this.takenLabels[i] = 1;
-    for (const edge of other.avoidedEdges) this.avoidedEdges.add(edge);
+    for (let i = 0; i < this.#takenEdges.length; i += 1)
+      if (other.#takenEdges[i] === 1) this.#takenEdges[i] = 1;
+    for (let i = 0; i < this.#takenLabels.length; i += 1)
+      if (other.#takenLabels[i] === 1) this.#takenLabels[i] = 1;
+    for (const edge of other.#avoidedEdges) this.#avoidedEdges.add(edge);
   }
 
   /** Plans no route through this edge, because the code does not take it. */
   avoid(edge: number): void {
-    this.avoidedEdges.add(edge);
+    this.#avoidedEdges.add(edge);
   }
 
   markTaken(edge: number): void {
-    this.takenEdges[edge] = 1;
-    this.takenLabels[this.graph.edgeLabel[edge]!] = 1;
+    this.#takenEdges[edge] = 1;
+    this.#takenLabels[this.#graph.edgeLabel[edge]!] = 1;
   }
 
   /** Whether the walk should end, because nothing new can be reached from the node. */
   isDone(node: number, random: Random): boolean {
-    return this.exhaustedNodes[node] === 1 && random.below(randomChoiceOneIn) === 0;
+    return this.#exhaustedNodes[node] === 1 && random.below(randomChoiceOneIn) === 0;
   }
 
   /** The edge to try from one of `nodes`; -1 if none leaves them. */
   next(nodes: readonly number[], random: Random, detours?: Detours): number {
-    const { graph, takenLabels, takenEdges } = this;
+    const graph = this.#graph;
+    const takenLabels = this.#takenLabels;
+    const takenEdges = this.#takenEdges;
     const edges = nodes
-      .flatMap((node) => this.edgesOf(node))
+      .flatMap((node) => this.#edgesOf(node))
       .filter((edge) => !detours?.avoids(graph, nodes, graph.edgeLabel[edge]!, true));
     if (edges.length === 0) return -1;
     const withNewLabel = edges.filter((edge) => takenLabels[graph.edgeLabel[edge]!] === 0);
@@ -241,37 +256,37 @@ class EdgeChooser {
     const untaken = edges.filter((edge) => takenEdges[edge] === 0);
     if (untaken.length > 0) return random.pick(untaken);
     if (random.below(randomChoiceOneIn) === 0) return random.pick(edges);
-    const route = this.routeFrom(nodes[0]!);
+    const route = this.#routeFrom(nodes[0]!);
     return edges.includes(route) ? route : random.pick(edges);
   }
 
-  private edgesOf(node: number): number[] {
-    const { edgeOffset, edgeLabel } = this.graph;
+  #edgesOf(node: number): number[] {
+    const { edgeOffset, edgeLabel } = this.#graph;
     const edges: number[] = [];
     for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge += 1)
-      if (this.isLabelIgnored[edgeLabel[edge]!] !== 1) edges.push(edge);
+      if (this.#isLabelIgnored[edgeLabel[edge]!] !== 1) edges.push(edge);
     return edges;
   }
 
   /**
    * Returns the first edge of a shortest path to an untaken edge, or -1 if there is none nearby.
    */
-  private routeFrom(from: number): number {
-    if (this.exhaustedNodes[from] === 1) return -1;
+  #routeFrom(from: number): number {
+    if (this.#exhaustedNodes[from] === 1) return -1;
     const firstEdgeByNode = new Map<number, number>([[from, -1]]);
     const queue = [from];
     for (let i = 0; i < queue.length && queue.length < searchNodesMax; i += 1) {
       const node = queue[i]!;
-      for (const edge of this.edgesOf(node)) {
+      for (const edge of this.#edgesOf(node)) {
         const firstEdge = firstEdgeByNode.get(node)!;
-        if (this.takenEdges[edge] === 0) return firstEdge < 0 ? edge : firstEdge;
-        const target = this.graph.edgeTarget[edge]!;
-        if (firstEdgeByNode.has(target) || this.avoidedEdges.has(edge)) continue;
+        if (this.#takenEdges[edge] === 0) return firstEdge < 0 ? edge : firstEdge;
+        const target = this.#graph.edgeTarget[edge]!;
+        if (firstEdgeByNode.has(target) || this.#avoidedEdges.has(edge)) continue;
         firstEdgeByNode.set(target, firstEdge < 0 ? edge : firstEdge);
         queue.push(target);
       }
     }
-    if (queue.length < searchNodesMax) for (const node of queue) this.exhaustedNodes[node] = 1;
+    if (queue.length < searchNodesMax) for (const node of queue) this.#exhaustedNodes[node] = 1;
     return -1;
   }
 }

@@ -31,12 +31,16 @@ export class MembershipJudge implements Rules {
   readonly fields: readonly string[];
   readonly readsAcknowledged: boolean;
   readonly unused: readonly string[];
+  readonly #specs: readonly [Rules, ...Rules[]];
+  readonly #request: Pick<RulesRequest, 'reach' | 'hasChanges'>;
 
   /** The first spec has the shipped rules. A second has the user's, if those are compiled apart. */
   constructor(
-    private readonly specs: readonly [Rules, ...Rules[]],
-    private readonly request: Pick<RulesRequest, 'reach' | 'hasChanges'>,
+    specs: readonly [Rules, ...Rules[]],
+    request: Pick<RulesRequest, 'reach' | 'hasChanges'>,
   ) {
+    this.#specs = specs;
+    this.#request = request;
     this.name = specs[0].name;
     this.initialOnly = specs.flatMap(({ initialOnly }) => initialOnly);
     this.fields = [...new Set(specs.flatMap(({ fields }) => fields))];
@@ -69,9 +73,9 @@ export class MembershipJudge implements Rules {
   }
 
   get inapplicable(): readonly string[] {
-    const { reach, hasChanges } = this.request;
+    const { reach, hasChanges } = this.#request;
     const isMet = (condition: string): boolean =>
-      this.specs[0].goals.get(condition) === true ||
+      this.#specs[0].goals.get(condition) === true ||
       (condition === 'ChangedMembership' && hasChanges === true);
     return Object.entries(namesByCondition)
       .flatMap(([condition, names]) => (isMet(condition) ? [] : names))
@@ -79,8 +83,8 @@ export class MembershipJudge implements Rules {
   }
 
   mistakes(isComplete: boolean): readonly Gap[] {
-    const gaps = this.specs.flatMap((spec) => spec.mistakes?.(isComplete) ?? []);
-    if (!isComplete || this.specs[0].goals.get('CandidateShown') !== false) return gaps;
+    const gaps = this.#specs.flatMap((spec) => spec.mistakes?.(isComplete) ?? []);
+    if (!isComplete || this.#specs[0].goals.get('CandidateShown') !== false) return gaps;
     return [
       ...gaps,
       gap(
@@ -95,16 +99,16 @@ export class MembershipJudge implements Rules {
   }
 
   start(views: ReadonlyMap<string, View>): readonly RuleViolation[] {
-    return this.specs.flatMap((spec) => spec.start(views));
+    return this.#specs.flatMap((spec) => spec.start(views));
   }
 
   step(observation: Observation): readonly RuleViolation[] {
-    return this.specs.flatMap((spec) => spec.step(observation));
+    return this.#specs.flatMap((spec) => spec.step(observation));
   }
 
   #applicable<T>(itemsOf: (spec: Rules) => readonly T[], nameOf: (item: T) => string): T[] {
-    const [shipped, ...own] = this.specs;
-    const conditions = conditionNames.filter((name) => !this.request.reach.includes(name));
+    const [shipped, ...own] = this.#specs;
+    const conditions = conditionNames.filter((name) => !this.#request.reach.includes(name));
     const hidden = [...this.inapplicable, ...conditions];
     const items = itemsOf(shipped).filter((item) => !hidden.includes(nameOf(item)));
     return [...items, ...own.flatMap(itemsOf)];

@@ -29,11 +29,15 @@ interface ExplainedSpec {
 }
 
 export class RuleExplainer {
-  constructor(private readonly spec: ExplainedSpec) {}
+  readonly #spec: ExplainedSpec;
+
+  constructor(spec: ExplainedSpec) {
+    this.#spec = spec;
+  }
 
   /** `before` is empty at the start of a run. Neither state may change afterwards. */
   violation(rule: string, before: State, after: State): RuleViolation {
-    const description = this.spec.descriptions.get(rule);
+    const description = this.#spec.descriptions.get(rule);
     return {
       rule,
       ...(description !== undefined && { description }),
@@ -43,7 +47,7 @@ export class RuleExplainer {
 
   /** The violation stands even if it cannot be explained. */
   #explain(property: string, states: readonly State[]): RuleCause | undefined {
-    const { syntax, cfg, order, text } = this.spec;
+    const { syntax, cfg, order, text } = this.#spec;
     const isInvariant = cfg.invariants.includes(property);
     try {
       // The engine expects an INIT and a NEXT, which are not compiled here.

@@ -40,15 +40,25 @@ export class SpecJudge implements Rules {
   #state: State = [];
   /** The formula under evaluation, for error messages. */
   #evaluating: Compiled<unknown> | undefined;
+  readonly #spec: CompiledRules;
+  readonly #views: ViewReader;
+  readonly #nodes: readonly string[];
+  readonly #explainer: RuleExplainer;
+  readonly #lints: RuleLints | undefined;
 
   constructor(
     readonly name: string,
-    private readonly spec: CompiledRules,
-    private readonly views: ViewReader,
-    private readonly nodes: readonly string[],
-    private readonly explainer: RuleExplainer,
-    private readonly lints: RuleLints | undefined,
+    spec: CompiledRules,
+    views: ViewReader,
+    nodes: readonly string[],
+    explainer: RuleExplainer,
+    lints: RuleLints | undefined,
   ) {
+    this.#spec = spec;
+    this.#views = views;
+    this.#nodes = nodes;
+    this.#explainer = explainer;
+    this.#lints = lints;
     const { start, step, variables } = spec;
     this.names = [...new Set([...start.rules, ...step.rules].map(({ name }) => name))];
     this.initialOnly = this.names.filter((rule) => !step.rules.some(({ name }) => name === rule));
@@ -68,16 +78,16 @@ export class SpecJudge implements Rules {
 
   start(views: ReadonlyMap<string, View>): readonly RuleViolation[] {
     const at = this.#at;
-    const records = this.nodes.map(
+    const records = this.#nodes.map(
       (node) => [node, this.#read(node, views.get(node) ?? {})] as const,
     );
-    const first: State = this.spec.variables.map(() => undefined);
+    const first: State = this.#spec.variables.map(() => undefined);
     first[at.node] = fromTla(new Map(records));
     first[at.now] = 0;
     first[at.event] = fromTla({ kind: 'start', node: none });
     first[at.acknowledged] = emptySet;
     this.#state = [];
-    return this.#judge(this.spec.start, first);
+    return this.#judge(this.#spec.start, first);
   }
 
   step({ kind, node, view, nowMs, acknowledged }: Observation): readonly RuleViolation[] {
@@ -104,16 +114,16 @@ export class SpecJudge implements Rules {
     const earlier = state[at.acknowledged] as SetValue;
     next[at.acknowledged] =
       acknowledged.length === 0 ? earlier : setOf([...earlier.items, ...acknowledged]);
-    return this.#judge(this.spec.step, next);
+    return this.#judge(this.#spec.step, next);
   }
 
   mistakes(isComplete: boolean): readonly Gap[] {
-    return this.lints?.gaps(isComplete) ?? [];
+    return this.#lints?.gaps(isComplete) ?? [];
   }
 
   #read(node: string, view: View): TlaValue {
-    const record = this.views.read(node, view);
-    this.lints?.see(record);
+    const record = this.#views.read(node, view);
+    this.#lints?.see(record);
     return record;
   }
 
@@ -137,7 +147,7 @@ export class SpecJudge implements Rules {
   }
 
   #evaluate({ history, rules, goals }: Phase, next: State): readonly RuleViolation[] {
-    const { setCurrent, setNext } = this.spec;
+    const { setCurrent, setNext } = this.#spec;
     setCurrent(this.#state);
     setNext(next);
     for (const variable of history) {
@@ -149,7 +159,7 @@ export class SpecJudge implements Rules {
     for (const each of rules) {
       this.#evaluating = each;
       if (each.evaluate() || violations.some(({ rule }) => rule === each.name)) continue;
-      violations.push(this.explainer.violation(each.name, this.#state, next));
+      violations.push(this.#explainer.violation(each.name, this.#state, next));
     }
     for (const goal of goals) {
       this.#evaluating = goal;

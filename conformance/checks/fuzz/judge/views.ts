@@ -241,13 +241,19 @@ export class ViewReader {
   readonly #fields = new Map<string, Field>();
   readonly #alternativeByField = new Map<string, string>();
   #forbidden: readonly string[] = [];
+  readonly #given: readonly string[];
+  readonly #nodes: readonly string[];
+  readonly #modelValues: ReadonlySet<string>;
 
   constructor(
     modules: readonly string[],
-    private readonly given: readonly string[],
-    private readonly nodes: readonly string[],
-    private readonly modelValues: ReadonlySet<string>,
+    given: readonly string[],
+    nodes: readonly string[],
+    modelValues: ReadonlySet<string>,
   ) {
+    this.#given = given;
+    this.#nodes = nodes;
+    this.#modelValues = modelValues;
     for (const name of given) this.#fields.set(name, { name, source: name, type: undefined });
     for (const [name, type] of modules.flatMap((each) => Object.entries(typesByModule[each]!))) {
       const { alternative, isOptional } = type;
@@ -288,7 +294,7 @@ export class ViewReader {
         `${late} appears only after the start, when the rules were chosen; give it from the start, with null or an empty list`,
       );
     const record: Record<string, TlaValue> = {};
-    const owner = { node, nodes: this.nodes, view, given: this.given, record };
+    const owner = { node, nodes: this.#nodes, view, given: this.#given, record };
     for (const { name, source, type } of this.#fields.values()) {
       const json = view[source] ?? null;
       const value = type ? type.read(json, owner) : this.#decode(node, source, json);
@@ -303,7 +309,7 @@ export class ViewReader {
 
   #decode(node: string, field: string, json: unknown): TlaValue {
     try {
-      return decodeValue(json, field, { modelValues: this.modelValues, nullValue: none });
+      return decodeValue(json, field, { modelValues: this.#modelValues, nullValue: none });
     } catch (error) {
       throw error instanceof BadValueError ? badView(node, error.message) : error;
     }

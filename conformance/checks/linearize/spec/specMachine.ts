@@ -103,18 +103,24 @@ export type Arguments = readonly (Value | undefined)[];
 const statesMax = 100_000;
 
 export class StateSet {
+  readonly #variables: readonly string[];
+
   constructor(
     /** A canonical key: two sets have the same key iff they are equal. */
     readonly key: string,
     readonly states: readonly State[],
-    private readonly variables: readonly string[],
-  ) {}
+    variables: readonly string[],
+  ) {
+    this.#variables = variables;
+  }
 
   toString(): string {
     const texts = this.states
       .slice(0, shownMax)
       .map((state) =>
-        state.map((value, index) => `${this.variables[index]} = ${shortText(value)}`).join(' /\\ '),
+        state
+          .map((value, index) => `${this.#variables[index]} = ${shortText(value)}`)
+          .join(' /\\ '),
       );
     const omittedCount = this.states.length - texts.length;
     return texts.join(' or ') + (omittedCount > 0 ? ` or one of ${omittedCount} more` : '');

@@ -68,8 +68,10 @@ export class LogStepper {
   readonly code: ProbedCode;
   readonly #functions: Functions;
   readonly #next: Value[] = [];
+  readonly #model: HostedModel;
 
-  constructor(private readonly model: HostedModel) {
+  constructor(model: HostedModel) {
+    this.#model = model;
     this.code = writeProbedStep(model.syntax, model.cfg);
     const runtime = { ...model.host.logs.runtime, RecentResults: NoResults };
     this.#functions = model.instantiate(this.code, this.#next, runtime);
@@ -83,7 +85,7 @@ export class LogStepper {
     listen!(() => found.push([...this.#next]));
     set!(path.state);
     const behaviour = (): State[] => prefixesOf(path).map(({ state }) => state);
-    this.model.host.presentStep(this.code.variables, path.level, behaviour);
+    this.#model.host.presentStep(this.code.variables, path.level, behaviour);
     return valueIfAny(() => (step!(), found));
   }
 
@@ -93,7 +95,7 @@ export class LogStepper {
     const originals = scalars.map(([whole]) => [whole, whole.values] as const);
     const corrupt = (value: Value): Value => {
       if (typeof value === 'number') return (value + sign * corruptionOffset) | 0;
-      return typeof value === 'boolean' ? !value : this.model.host.intern('no such word');
+      return typeof value === 'boolean' ? !value : this.#model.host.intern('no such word');
     };
     for (const [whole, i] of scalars)
       Object.assign(whole, { values: whole.values.with(i, corrupt(whole.values[i]!)) });
@@ -106,14 +108,14 @@ export class LogStepper {
 
   /** How often Next evaluates `log[index]`. */
   readCount(path: HostedPath, log: Fcn, index: number): number {
-    const { logs } = this.model.host;
+    const { logs } = this.#model.host;
     return this.#lookups(path).filter(([each, i]) => i === index && logs.isSame(each, log)).length;
   }
 
   /** For a spec without a cursor: the line that these paths advance to, and never get past. */
   stuckAt(paths: readonly HostedPath[]): LogEntry | undefined {
     const entryAt = (path: HostedPath): LogEntry | undefined =>
-      this.#lookups(path).map(([log, index]) => this.model.host.logs.entryAt(log, index))[0];
+      this.#lookups(path).map(([log, index]) => this.#model.host.logs.entryAt(log, index))[0];
     const lines = paths.map((path) => this.successors(path) && entryAt(path)?.line);
     const last = Math.max(...lines.map((line) => line ?? NaN));
     const ends = paths.filter((_, i) => lines[i] === last);
@@ -138,7 +140,7 @@ export class LogStepper {
   findCursors(path: HostedPath, known: readonly Cursor[]): Cursor[] {
     // The first run evaluates the constants, which may read the whole log.
     this.successors(path);
-    const { logs } = this.model.host;
+    const { logs } = this.#model.host;
     const lookups = this.#lookups(path).filter(([log]) => !logs.isTable(log));
     const cursors = [...known];
     const isNew = (log: Fcn): boolean => !cursors.some((each) => logs.isSame(each.log, log));
@@ -165,7 +167,7 @@ export class LogStepper {
 
   /** The tables that Next reads here as it would read a log, at a position that a counter holds. */
   tablesWithCursor(path: HostedPath): Fcn[] {
-    const { logs } = this.model.host;
+    const { logs } = this.#model.host;
     return this.#lookups(path)
       .filter(([log, index]) => logs.isTable(log) && this.#cursorOf(path, log, [index]))
       .map(([log]) => log);
@@ -195,7 +197,7 @@ export class LogStepper {
   }
 
   #lookups(path: HostedPath): [log: Fcn, index: number][] {
-    const { logs } = this.model.host;
+    const { logs } = this.#model.host;
     const lookups: [Fcn, number][] = [];
     logs.onLookup = (log, index) => lookups.push([log, index]);
     this.successors(path);

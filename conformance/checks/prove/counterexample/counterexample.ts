@@ -97,16 +97,21 @@ function subvalues(value: Value): readonly Value[] {
 
 /** Finds the innermost subformula that gives a formula its truth value in one state or step. */
 class WitnessFinder {
+  readonly #evaluator: Evaluator;
+  readonly #now: StateVector;
+  readonly #next: StateVector | undefined;
+  readonly #hints: StateVector;
+
   /**
    * `now` and `next` are the states before and after a step. The values in `hints` are tried first
    * for quantifiers over large sets.
    */
-  constructor(
-    private readonly evaluator: Evaluator,
-    private readonly now: StateVector,
-    private readonly next?: StateVector,
-    private readonly hints: StateVector = [],
-  ) {}
+  constructor(evaluator: Evaluator, now: StateVector, next?: StateVector, hints: StateVector = []) {
+    this.#evaluator = evaluator;
+    this.#now = now;
+    this.#next = next;
+    this.#hints = hints;
+  }
 
   /**
    * Returns a witness that the term has the value `truth`, or undefined if it has the opposite
@@ -118,7 +123,7 @@ class WitnessFinder {
 
   #evaluate(subformula: ScopedWitness, term: Term): Value {
     spend(compileCost);
-    return this.evaluator.compile(subformula.withScope(term))(this.now, this.next);
+    return this.#evaluator.compile(subformula.withScope(term))(this.#now, this.#next);
   }
 
   #find(subformula: ScopedWitness, truth: boolean): ScopedWitness | undefined {
@@ -219,7 +224,7 @@ class WitnessFinder {
     const rest = binders.length === 0 ? term.args[0]! : { ...term, binders };
     for (const value of this.#candidates(this.#evaluate(subformula, first!.domain!))) {
       const values = first!.isTuple ? asFunction(value).values : [value];
-      const args = values.map((each) => this.evaluator.literal(each));
+      const args = values.map((each) => this.#evaluator.literal(each));
       yield { ...this.#bind(subformula, first!.params, args), term: rest };
     }
   }
@@ -229,7 +234,7 @@ class WitnessFinder {
     if (allElements !== undefined && allElements.length <= enumeratedElementsMax)
       return allElements;
     const nearbyValues = new Set(
-      [...this.hints, ...(this.next ?? []), ...this.now, 0, 1].flatMap(subvalues),
+      [...this.#hints, ...(this.#next ?? []), ...this.#now, 0, 1].flatMap(subvalues),
     );
     const integers = [...nearbyValues].filter((each) => typeof each === 'number');
     for (const a of integers)
@@ -264,13 +269,19 @@ class Reproduction {
   readonly isStepGoal: boolean;
   readonly #lemma: Lemma | undefined;
   readonly #hints: StateVector;
+  readonly #translation: TranslationSummary;
+  readonly #obligation: Obligation;
+  readonly #model: Model;
 
   constructor(
     readonly evaluator: Evaluator,
-    private readonly translation: TranslationSummary,
-    private readonly obligation: Obligation,
-    private readonly model: Model,
+    translation: TranslationSummary,
+    obligation: Obligation,
+    model: Model,
   ) {
+    this.#translation = translation;
+    this.#obligation = obligation;
+    this.#model = model;
     const { kind, action, goal } = obligation;
     this.isInitial = kind === 'initiation' || action === translation.init.name;
     const namedAction = translation.actions.find(({ name }) => name === action);
@@ -346,9 +357,9 @@ class Reproduction {
     if (states !== undefined)
       return { states, ...(undefinedReason !== undefined && { undefinedReason }) };
     const result = expectsUndefined ? 'has a value' : 'holds';
-    const where = this.action ? `whatever ${this.obligation.action} does` : 'in this state';
+    const where = this.action ? `whatever ${this.#obligation.action} does` : 'in this state';
     throw new UnconfirmedError(
-      `${this.obligation.goal} ${result} ${where}; the solver may have resolved a CHOOSE differently`,
+      `${this.#obligation.goal} ${result} ${where}; the solver may have resolved a CHOOSE differently`,
     );
   }
 
@@ -368,7 +379,7 @@ class Reproduction {
 
   /** Extends `start` with the state that the solver chose as the result of the step, if any. */
   #proposedStep(start: readonly StateVector[]): readonly StateVector[] | undefined {
-    const { after } = this.model;
+    const { after } = this.#model;
     return after && [...start, this.evaluator.toStateVector(after)];
   }
 
@@ -395,10 +406,10 @@ class Reproduction {
   }
 
   #checkHypotheses(expectsUndefined: boolean): StateVector {
-    if (this.model.before === undefined)
+    if (this.#model.before === undefined)
       throw new UnconfirmedError("the solver's state has no finite representation");
-    const before = this.evaluator.toStateVector(this.model.before);
-    for (const lemma of this.translation.lemmas) {
+    const before = this.evaluator.toStateVector(this.#model.before);
+    for (const lemma of this.#translation.lemmas) {
       // A counterexample needs only the invariant to hold, whose conjuncts come first.
       if (lemma.isIntermediate) break;
       // A lemma must be well defined assuming only the lemmas before it.

@@ -53,8 +53,10 @@ class AtomCollector {
   readonly #integerTerms: Term[] = [];
   readonly #setTerms: { readonly term: Term; readonly element: Shape }[] = [];
   #visits = 0;
+  readonly #shapes: Shapes;
 
-  constructor(private readonly shapes: Shapes) {
+  constructor(shapes: Shapes) {
+    this.#shapes = shapes;
     this.#terms = shapes.terms;
   }
 
@@ -63,7 +65,7 @@ class AtomCollector {
     const term = ['/=', '\\notin'].includes(headOf(candidate))
       ? this.#terms.negated(candidate)
       : candidate;
-    const params = this.shapes.variablesIn(term);
+    const params = this.#shapes.variablesIn(term);
     const text = tryWithEngine(() => this.#terms.print(term, params));
     if (text === undefined || text.length > atomLengthMax || params.length > paramsMax) return;
     const key = [text, ...params.map(({ sort }) => this.#terms.print(sort.set))].join();
@@ -100,7 +102,7 @@ class AtomCollector {
     const choices = binders.flatMap(({ params, domain, isTuple }) => {
       const set = domain && !isTuple ? this.#terms.resolve({ ...scoped, term: domain }) : undefined;
       return params.map(({ id }) => {
-        const patterns = set === undefined ? [] : this.#valuesOf(this.shapes.shapeOf(set));
+        const patterns = set === undefined ? [] : this.#valuesOf(this.#shapes.shapeOf(set));
         for (const pattern of patterns) this.#add(op('\\in', pattern, set!));
         return (patterns.length === 0 ? [undefined] : patterns).map((each) => [id, each] as const);
       });
@@ -118,7 +120,7 @@ class AtomCollector {
    * so a subset is replaced by the parts of the state that have the same type.
    */
   #valuesOf(shape: Shape): readonly Term[] {
-    if (shape.kind !== 'set' || shape.element.kind !== 'sort') return this.shapes.patterns(shape);
+    if (shape.kind !== 'set' || shape.element.kind !== 'sort') return this.#shapes.patterns(shape);
     const { sort } = shape.element;
     return this.#setTerms
       .filter(({ element }) => element.kind === 'sort' && element.sort === sort)
@@ -127,7 +129,7 @@ class AtomCollector {
 
   /** Adds the atoms that the type (`shape`) of a state variable, or of a part of one, suggests. */
   addShapeAtoms(target: Term, shape: Shape): void {
-    const { shapes } = this;
+    const shapes = this.#shapes;
     if (shape.kind === 'function')
       for (const key of shapes.patterns(shape.domain))
         this.addShapeAtoms(op('$FcnApply', target, key), shape.range);
@@ -160,7 +162,7 @@ class AtomCollector {
     const [first, second] = [reference(i), reference(j)];
     const isUnique = op('=>', op('=', at(first), at(second)), op('=', first, second));
     this.#add(quantified('$BoundedForall', [[[i, j], indices]], isUnique));
-    for (const each of this.shapes.patterns(element)) {
+    for (const each of this.#shapes.patterns(element)) {
       this.#add(quantified('$BoundedExists', [[[i], indices]], op('=', at(first), each)));
       this.#add(op('\\land', op('/=', target, op('$Tuple')), op('=', at(integer(1)), each)));
     }
@@ -168,7 +170,7 @@ class AtomCollector {
 
   /** Relates the quantified variables to each other, and all integers to each other. */
   addRelations(): void {
-    const { shapes } = this;
+    const shapes = this.#shapes;
     for (const sort of shapes.sorts.values()) {
       const element = reference(shapes.freshVariable(sort));
       this.#add(op('=', element, this.#withFreshVariables(element)));
@@ -190,9 +192,9 @@ class AtomCollector {
   }
 
   #withFreshVariables(term: Term): Term {
-    const fresh = this.shapes
+    const fresh = this.#shapes
       .variablesIn(term)
-      .map(({ id, sort }) => [id, reference(this.shapes.freshVariable(sort))] as const);
+      .map(({ id, sort }) => [id, reference(this.#shapes.freshVariable(sort))] as const);
     return this.#terms.resolve({ ...atRoot(term), names: new Map(fresh) }) ?? term;
   }
 

@@ -47,12 +47,14 @@ export class Instance {
   readonly #conjuncts = new WeakMap<Term, readonly Conjunct[]>();
   readonly #elementsBySort = new Map<Sort, readonly Value[]>();
   readonly #searchSuccessors: ReturnType<Evaluator['search']>;
+  readonly #shapes: Shapes;
 
   constructor(
     readonly evaluator: Evaluator,
-    private readonly shapes: Shapes,
+    shapes: Shapes,
     statesMax: number,
   ) {
+    this.#shapes = shapes;
     this.#searchSuccessors = evaluator.search(evaluator.next, 'step');
     this.reachable = withinBudget(budgetOf({ timeoutMs: 10_000, memoryMb: 512 }), () => {
       const shallowStates = reachableStates(evaluator, statesMax, () => false);
@@ -167,7 +169,7 @@ export class Instance {
   /** Returns a copy of the state in which one small part of one variable is changed at random. */
   mutateState(state: StateVector): StateVector {
     const i = this.randomBelow(state.length);
-    const shape = this.shapes.types.get(this.evaluator.variables[i]!)?.shape;
+    const shape = this.#shapes.types.get(this.evaluator.variables[i]!)?.shape;
     const donor = this.pick(this.reachable.states)?.[i];
     const value = tryWithEngine(() =>
       this.#mutateValue(state[i]!, donor, shape ?? { kind: 'unknown' }),

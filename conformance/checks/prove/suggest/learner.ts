@@ -293,13 +293,19 @@ export class Learner {
   readonly #prefixes: Prefix[] = [];
   readonly #allowed: InstanceState[] = [];
   readonly #examples: InstanceState[] = [];
+  readonly #shapes: Shapes;
+  readonly #grammar: Grammar;
+  readonly #probes: readonly InstanceState[];
 
   constructor(
-    private readonly shapes: Shapes,
+    shapes: Shapes,
     allAtoms: readonly Atom[],
-    private readonly grammar: Grammar,
-    private readonly probes: readonly InstanceState[],
+    grammar: Grammar,
+    probes: readonly InstanceState[],
   ) {
+    this.#shapes = shapes;
+    this.#grammar = grammar;
+    this.#probes = probes;
     const atoms = allAtoms.filter(({ isDerived }) => grammar.hasExistentials || !isDerived);
     for (let size = 0; size <= grammar.variables; size++)
       for (const sorts of multisets([...shapes.sorts.values()], size))
@@ -329,7 +335,7 @@ export class Learner {
     sample: InstanceState,
     others: readonly InstanceState[],
   ): Generator<void, Candidate | undefined> {
-    const { literals, variables } = this.grammar;
+    const { literals, variables } = this.#grammar;
     for (let cost = 1; cost <= literals + variables; cost++) {
       const literalCountFor = (prefix: Prefix): number => cost - prefix.variables.length;
       let prefixes = this.#prefixes.filter(
@@ -345,7 +351,7 @@ export class Learner {
         }
         const exampleCountBefore = this.#examples.length;
         const found = yield* this.#firstValid(
-          rankClauses(clauses, others, this.probes.slice(0, rankingProbeCount)),
+          rankClauses(clauses, others, this.#probes.slice(0, rankingProbeCount)),
           sample,
         );
         if (found !== undefined) return found;
@@ -364,7 +370,7 @@ export class Learner {
     clauses: readonly Clause[],
     sample: InstanceState,
   ): Generator<void, Candidate | undefined> {
-    const { terms } = this.shapes;
+    const { terms } = this.#shapes;
     const newExamples: InstanceState[] = [];
     for (const clause of clauses) {
       if (newExamples.some((each) => excludes(clause, each))) continue;

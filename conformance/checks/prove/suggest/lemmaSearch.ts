@@ -66,11 +66,14 @@ class Strengthening {
   lemmas: readonly Candidate[] = [];
   readonly #instances: Instance[] = [];
   readonly #knownCounterexamples: InductionCounterexample[] = [];
+  readonly #goals: Goals;
 
   constructor(
     readonly learner: Learner,
-    private readonly goals: Goals,
-  ) {}
+    goals: Goals,
+  ) {
+    this.#goals = goals;
+  }
 
   addInstance(instance: Instance): void {
     if (this.#instances.includes(instance)) return;
@@ -130,7 +133,7 @@ class Strengthening {
       if (state === undefined) break;
       path.push({ instance, state });
     }
-    if (!path.every((each) => satisfies(each, this.goals.invariant))) return false;
+    if (!path.every((each) => satisfies(each, this.#goals.invariant))) return false;
     this.allow(path);
     return true;
   }
@@ -196,7 +199,7 @@ class Strengthening {
     lemmas: readonly Candidate[],
     visited: StateTable,
   ): InductionCounterexample | undefined {
-    const { invariant, step } = this.goals;
+    const { invariant, step } = this.#goals;
     const { instance } = start;
     const stillHold = (known: StateVector, state: StateVector): boolean =>
       lemmas.every(({ term }) => instance.valueAfterChange(term, known, state) === true);
@@ -265,11 +268,12 @@ export class LemmaSearch {
   #probes: readonly InstanceState[] = [];
   #grammarIndex = 0;
   #strengthening: Strengthening | undefined;
+  readonly #input: SearchInput;
+  readonly #rules: OrderRules;
 
-  constructor(
-    private readonly input: SearchInput,
-    private readonly rules: OrderRules,
-  ) {
+  constructor(input: SearchInput, rules: OrderRules) {
+    this.#input = input;
+    this.#rules = rules;
     const { syntax, cfg, invariants, properties } = input;
     const evaluator = new Evaluator(syntax, cfg, rules);
     const named = (name: string): Term => evaluator.named(name);
@@ -314,7 +318,7 @@ export class LemmaSearch {
   }
 
   #instanceOf({ constants, overrides }: ProofCounterexample): [Instance, description: string] {
-    const entries = this.input.cfg.constants.flatMap((entry): CfgConstant[] => {
+    const entries = this.#input.cfg.constants.flatMap((entry): CfgConstant[] => {
       const value = Object.hasOwn(constants, entry.name) ? constants[entry.name] : undefined;
       if (value === undefined) return Object.hasOwn(overrides, entry.name) ? [entry] : [];
       return [value === constantText(entry) ? entry : { ...entry, kind: '=', value }];
@@ -323,7 +327,7 @@ export class LemmaSearch {
   }
 
   #instanceWith(entries: readonly CfgConstant[]): [Instance, description: string] {
-    const { syntax, cfg } = this.input;
+    const { syntax, cfg } = this.#input;
     if (cfg.constants.every((entry) => entries.includes(entry)))
       return [this.instance, "the cfg's constants"];
     const key = entries
@@ -331,7 +335,7 @@ export class LemmaSearch {
       .map((entry) => `${entry.name} ${entry.kind} ${constantText(entry)}`)
       .join(', ');
     if (!this.#instances.has(key)) {
-      const evaluator = new Evaluator(syntax, { ...cfg, constants: entries }, this.rules);
+      const evaluator = new Evaluator(syntax, { ...cfg, constants: entries }, this.#rules);
       const instance = new Instance(evaluator, this.shapes, otherStatesMax);
       this.#requireSafe(instance, key);
       this.#instances.set(key, instance);
@@ -346,8 +350,8 @@ export class LemmaSearch {
    */
   *enlarge(open: readonly string[]): Generator<void, Suggestion['largerInstance']> {
     yield;
-    const { syntax, cfg } = this.input;
-    const constants = largerConstants(syntax, cfg, this.rules, open);
+    const { syntax, cfg } = this.#input;
+    const constants = largerConstants(syntax, cfg, this.#rules, open);
     const changed = constants.filter((entry) => !cfg.constants.includes(entry));
     if (changed.length === 0) return undefined;
     const [instance] = this.#instanceWith(constants);

@@ -52,25 +52,28 @@ export function headOf(term: Term): string {
 const fieldName = (term: Term | undefined): string => (term?.kind === 'string' ? term.value : '');
 
 class Printer {
-  constructor(
-    private readonly reservedNames: ReadonlySet<string>,
-    private readonly names: ReadonlyMap<string, string> = new Map(),
-  ) {}
+  readonly #reservedNames: ReadonlySet<string>;
+  readonly #names: ReadonlyMap<string, string>;
+
+  constructor(reservedNames: ReadonlySet<string>, names: ReadonlyMap<string, string> = new Map()) {
+    this.#reservedNames = reservedNames;
+    this.#names = names;
+  }
 
   /** Returns a printer with unused names for `params`, because TLA+ does not allow shadowing. */
   withParameters(params: readonly Parameter[]): Printer {
-    const names = new Map(this.names);
+    const names = new Map(this.#names);
     for (const { id, name } of params) {
       let unusedName = name;
       for (
         let i = 2;
-        this.reservedNames.has(unusedName) || [...names.values()].includes(unusedName);
+        this.#reservedNames.has(unusedName) || [...names.values()].includes(unusedName);
         i++
       )
         unusedName = `${name}${i}`;
       names.set(id, unusedName);
     }
-    return new Printer(this.reservedNames, names);
+    return new Printer(this.#reservedNames, names);
   }
 
   text(term: Term, parentLevel = -1): string {
@@ -81,7 +84,7 @@ class Printer {
   #print(term: Term): Printed {
     if (term.kind === 'number') return [String(term.value), level.closed];
     if (term.kind === 'string') return [formatString(term.value), level.closed];
-    if (term.kind === 'parameter') return [this.names.get(term.id) ?? term.id, level.closed];
+    if (term.kind === 'parameter') return [this.#names.get(term.id) ?? term.id, level.closed];
     if (term.kind === 'binding') return this.#printQuantified(term);
     const [name, args] = [headOf(term), operandsOf(term)];
     const prefix = prefixSpellings.get(name);
@@ -133,7 +136,7 @@ class Printer {
     const bounds = binders
       .map(({ params, isTuple, domain }) => {
         if (domain === undefined) throw new UnsupportedError('an unbounded quantifier in a lemma');
-        const names = params.map(({ id }) => inner.names.get(id)).join(', ');
+        const names = params.map(({ id }) => inner.#names.get(id)).join(', ');
         return `${isTuple ? `<<${names}>>` : names} \\in ${inner.text(domain, level.relation)}`;
       })
       .join(', ');

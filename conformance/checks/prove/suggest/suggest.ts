@@ -91,15 +91,22 @@ class SuggestionLoop {
   assumptions: string[] | undefined;
   #largerViolation: NoSuggestion | undefined;
   #remainingMs = searchMs;
+  #request: ProofRequest;
+  readonly #search: LemmaSearch;
+  readonly #tools: SuggestTools & { readonly signal: AbortSignal };
 
   constructor(
-    private request: ProofRequest,
-    private readonly search: LemmaSearch,
-    private readonly tools: SuggestTools & { readonly signal: AbortSignal },
-  ) {}
+    request: ProofRequest,
+    search: LemmaSearch,
+    tools: SuggestTools & { readonly signal: AbortSignal },
+  ) {
+    this.#request = request;
+    this.#search = search;
+    this.#tools = tools;
+  }
 
   async #runSearch<T>(work: Generator<void, T>): Promise<T> {
-    const { signal, onSearch } = this.tools;
+    const { signal, onSearch } = this.#tools;
     onSearch?.('searching for lemmas');
     const start = performance.now();
     const result = await runYielding(work, {
@@ -117,7 +124,7 @@ class SuggestionLoop {
       const separating = separatingAssumptions(refutation);
       if (separating.some((each) => added.has(each))) continue;
       try {
-        await this.#runSearch(this.search.learn(refutation.counterexample, lemmas));
+        await this.#runSearch(this.#search.learn(refutation.counterexample, lemmas));
       } catch (error) {
         if (!(error instanceof NoSuggestion) || separating.length === 0) throw error;
         for (const each of separating) added.add(each);
@@ -125,12 +132,12 @@ class SuggestionLoop {
     }
     if (added.size === 0) return;
     this.assumptions = [...(this.assumptions ?? []), ...added];
-    this.request = { ...this.request, ...(await withAssumptions(this.request, [...added])) };
+    this.#request = { ...this.#request, ...(await withAssumptions(this.#request, [...added])) };
   }
 
   async #enlarge({ open = [] }: Proof): Promise<void> {
     try {
-      this.largerInstance = await this.#runSearch(this.search.enlarge(open));
+      this.largerInstance = await this.#runSearch(this.#search.enlarge(open));
     } catch (error) {
       // The invariant is false there, but lemmas may still prove it for the cfg's constants.
       if (!(error instanceof NoSuggestion)) throw error;
@@ -156,13 +163,13 @@ class SuggestionLoop {
     const cfg = { ...request.cfg, constants };
     return prove(
       { ...request, cfg, scope: { any: restored }, onlyRefutes: true, skipInstance: true },
-      this.tools,
+      this.#tools,
     );
   }
 
   /** Conjectures and checks lemmas until the proof succeeds. Throws if it never does. */
   async complete(failedProof: Proof): Promise<Finding> {
-    const { search } = this;
+    const search = this.#search;
     await this.#runSearch(search.prepare());
     await this.#enlarge(failedProof);
     await this.#learn(failedProof, []);
@@ -176,13 +183,13 @@ class SuggestionLoop {
     for (let round = 0, undecidedRounds = 0; round < roundsMax; round++) {
       const lemmas = await this.#runSearch(search.conjecture());
       const definitions = definitionsOf(search, lemmas);
-      const request = await requestWith(this.request, definitions);
+      const request = await requestWith(this.#request, definitions);
       const largerProof = await this.#proveInLargerInstance(request, failedProof);
       if (largerProof?.verdict === 'refuted') {
         await this.#learn(largerProof, lemmas);
         continue;
       }
-      const proof = await prove(request, this.tools);
+      const proof = await prove(request, this.#tools);
       const { verdict, report } = proof;
       if (verdict === 'proved')
         return { result: 'proved', detail: proofSummary(report), definitions };
@@ -215,7 +222,7 @@ class SuggestionLoop {
   ): boolean {
     const goals = failedObligations(report).map(({ goal }) => goal);
     const unprovedLemmas = lemmas.filter((_, i) => goals.includes(definitions[i]!.name));
-    for (const lemma of unprovedLemmas) this.search.reject(lemma);
+    for (const lemma of unprovedLemmas) this.#search.reject(lemma);
     return unprovedLemmas.length > 0;
   }
 }

@@ -131,17 +131,19 @@ export class RunFootprints {
   readonly start: Knowledge;
   /** The variables that may decide whether an event matches. The others only record history. */
   readonly relevant = new Set<number>();
+  readonly #evaluator: Footprints;
 
   constructor(
     readonly plan: TracePlan,
-    private readonly evaluator: Footprints,
+    evaluator: Footprints,
     readonly starts: readonly State[],
   ) {
+    this.#evaluator = evaluator;
     this.start = joinStates(starts);
   }
 
   get work(): number {
-    return this.evaluator.work;
+    return this.#evaluator.work;
   }
 
   /** Throws `UnsupportedError` or `EvaluationError` if an event cannot be analysed. */
@@ -261,7 +263,7 @@ export class RunFootprints {
     const isOptional = this.plan.rules.optional.includes(action.name);
     // Otherwise the event may go on after finding a queue empty, or find what it has added itself.
     const isPlain = isOnlyCall && !isOptional;
-    const outcomes = this.evaluator
+    const outcomes = this.#evaluator
       .run(action, call.args.map(partialOf), from.after)
       .map((branch) => {
         reads.push(...(isPlain ? branch.reads : branch.reads.map(wholeQueue)));

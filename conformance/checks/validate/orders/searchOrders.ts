@@ -56,10 +56,14 @@ function* ifAnalysable<T>(work: Generator<void, T>): Generator<void, T | undefin
 }
 
 export class OrderSearch {
-  constructor(private readonly problem: OrderProblem) {}
+  readonly #problem: OrderProblem;
+
+  constructor(problem: OrderProblem) {
+    this.#problem = problem;
+  }
 
   *run(): Generator<void, OrderResult> {
-    if (this.problem.events.length > analysedEventsMax) return yield* this.search({});
+    if (this.#problem.events.length > analysedEventsMax) return yield* this.search({});
     const first = yield* this.search({ stallMax: plainStallMax });
     if (first.verdict !== 'unknown') return first;
     const footprints = yield* this.analyse();
@@ -72,7 +76,7 @@ export class OrderSearch {
   }
 
   analyse(): Generator<void, RunFootprints | undefined> {
-    const { runModel, starts, events, interleaving } = this.problem;
+    const { runModel, starts, events, interleaving } = this.#problem;
     const footprints = new RunFootprints(runModel.plan, runModel.system.footprints(), starts);
     return ifAnalysable(
       footprints.analyse(interleaving.lanes.map((lane) => lane.map((i) => events[i]!))),
@@ -89,7 +93,7 @@ export class OrderSearch {
       const suspect = this.#positionOf(result.order[result.matched]!);
       proof = yield* ifAnalysable(findImpossibleValue(footprints, suspect));
       if (proof !== undefined) return yield* this.#rejectAt(proof, reduction);
-      const stallMax = this.problem.stepsMax * lastStallShare;
+      const stallMax = this.#problem.stepsMax * lastStallShare;
       if (reduction.selectLanes !== undefined && stallMax > reducedStallMax)
         result = yield* this.search({ ...reduction, stallMax });
     }
@@ -102,15 +106,15 @@ export class OrderSearch {
   /** The reduced search ignores invariants, since it skips states that might violate them. */
   reductionBy(footprints: RunFootprints): Partial<MatchOptions> {
     if (hasSilentSteps(footprints.plan.rules)) return {};
-    const sets = new StubbornSets(footprints, this.problem.interleaving.causes);
+    const sets = new StubbornSets(footprints, this.#problem.interleaving.causes);
     return { selectLanes: (...point) => sets.select(...point), violatedBy: undefined };
   }
 
   search(
     options: Partial<MatchOptions>,
-    events = this.problem.events,
+    events = this.#problem.events,
   ): Generator<void, MatchResult> {
-    const { runModel, starts, interleaving, stepsMax } = this.problem;
+    const { runModel, starts, interleaving, stepsMax } = this.#problem;
     const rules = { ...runModel.rules, starts, interleaving, stepsMax, ...options };
     return matchTrace(runModel.system, runModel.eventsOf(events), rules);
   }
@@ -120,7 +124,7 @@ export class OrderSearch {
     proof: LanePosition,
     reduction: Partial<MatchOptions>,
   ): Generator<void, OrderResult | undefined> {
-    const unmatchable = this.problem.interleaving.lanes[proof.lane]![proof.position]!;
+    const unmatchable = this.#problem.interleaving.lanes[proof.lane]![proof.position]!;
     const found = yield* this.search({
       ...reduction,
       stopsAt: unmatchable,
@@ -137,7 +141,7 @@ export class OrderSearch {
   }
 
   *#matchInOrder(order: readonly number[], stallMax = Infinity): Generator<void, MatchResult> {
-    const { events, stepsMax } = this.problem;
+    const { events, stepsMax } = this.#problem;
     const options = { interleaving: undefined, stepsMax: stepsMax + events.length, stallMax };
     return {
       ...(yield* this.search(
@@ -149,7 +153,7 @@ export class OrderSearch {
   }
 
   #positionOf(index: number): LanePosition {
-    const { lanes } = this.problem.interleaving;
+    const { lanes } = this.#problem.interleaving;
     const lane = lanes.findIndex((each) => each.includes(index));
     return { lane, position: lanes[lane]!.indexOf(index) };
   }

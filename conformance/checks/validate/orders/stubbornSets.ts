@@ -64,11 +64,12 @@ export class StubbornSets {
   /** The distinct accesses to each variable. */
   readonly #reads: Access[][];
   readonly #writes: Access[][];
+  readonly #run: RunFootprints;
+  readonly #causes: Interleaving['causes'];
 
-  constructor(
-    private readonly run: RunFootprints,
-    private readonly causes: Interleaving['causes'],
-  ) {
+  constructor(run: RunFootprints, causes: Interleaving['causes']) {
+    this.#run = run;
+    this.#causes = causes;
     this.#reads = run.start.map(() => []);
     this.#writes = run.start.map(() => []);
     for (const [lane, events] of run.lanes.entries())
@@ -96,9 +97,9 @@ export class StubbornSets {
     const lanes = new Set([seed]);
     // The loop also visits the lanes that it adds.
     for (const lane of lanes) {
-      const event = this.run.lanes[lane]![counts[lane]!];
+      const event = this.#run.lanes[lane]![counts[lane]!];
       if (event === undefined) continue;
-      for (const cause of this.causes[lane]![counts[lane]!]!)
+      for (const cause of this.#causes[lane]![counts[lane]!]!)
         if (!cause.some(({ recording, count }) => counts[recording]! >= count))
           for (const { recording } of cause) lanes.add(recording);
       const conflicts = this.#conflictsOfEvent(event).map((each) => each(state));
@@ -113,7 +114,7 @@ export class StubbornSets {
           !lanes.has(by) && firstFrom(suppliers, counts[by]!) < (by === other ? first : Infinity);
         const mayBeMet = (need: Part): boolean =>
           this.#suppliersOf(need).some(mayHappen) || mayHavePath(state[need.variable]!, need.path);
-        const { outcomes } = this.run.lanes[other]![first]!;
+        const { outcomes } = this.#run.lanes[other]![first]!;
         if (outcomes.some(({ needs }) => needs.every(mayBeMet))) lanes.add(other);
       }
     }
@@ -127,7 +128,7 @@ export class StubbornSets {
   }
 
   readonly #accessesOf = cached(({ reads, writes }: Footprint): readonly Access[] => {
-    const { relevant } = this.run;
+    const { relevant } = this.#run;
     const accesses = [
       ...reads
         .filter(({ flowsInto }) => flowsInto === undefined || relevant.has(flowsInto))
@@ -165,7 +166,7 @@ export class StubbornSets {
   );
 
   #positionsOf(accesses: readonly Access[]): Positions {
-    return this.run.lanes.map((_, lane) =>
+    return this.#run.lanes.map((_, lane) =>
       accesses.flatMap(({ positions }) => positions[lane] ?? []).sort((a, b) => a - b),
     );
   }

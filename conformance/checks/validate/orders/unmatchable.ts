@@ -112,12 +112,14 @@ class SharedPart {
   readonly #writers: ReadonlySet<Footprint>;
   readonly #evaluatorWorkBefore: number;
   #ownWork = 0;
+  readonly #run: RunFootprints;
+  readonly #part: Part;
+  readonly #workLimit: number;
 
-  constructor(
-    private readonly run: RunFootprints,
-    private readonly part: Part,
-    private readonly workLimit: number,
-  ) {
+  constructor(run: RunFootprints, part: Part, workLimit: number) {
+    this.#run = run;
+    this.#part = part;
+    this.#workLimit = workLimit;
     const all = [...run.lanes.flat(), ...run.silent];
     this.#writers = new Set(
       all.filter(({ writes }) => writes.some((each) => overlaps(each, part))),
@@ -127,12 +129,13 @@ class SharedPart {
   }
 
   get work(): number {
-    return this.#ownWork + this.run.work - this.#evaluatorWorkBefore;
+    return this.#ownWork + this.#run.work - this.#evaluatorWorkBefore;
   }
 
   /** Returns the position of the lane's first event that no value allows. */
   *follow(lane: number): Generator<void, number | undefined> {
-    const { run, part } = this;
+    const run = this.#run;
+    const part = this.#part;
     const events = run.lanes[lane]!;
     const own = new Set(events);
     const others = [...this.#writers].filter((each) => !own.has(each));
@@ -146,7 +149,7 @@ class SharedPart {
       const next = new Set<number>();
       // The loop also visits the values that it adds.
       for (const value of values) {
-        if (this.#values[value] === unknown || this.work > this.workLimit) return undefined;
+        if (this.#values[value] === unknown || this.work > this.#workLimit) return undefined;
         const results = this.#after(event, value);
         // The other lanes can still lead from this value to all that follow it.
         if (!isWriter && results.length > 0) {
@@ -177,9 +180,9 @@ class SharedPart {
     if (!this.#results.has(event)) {
       const { step, before, reads } = event;
       const sources = reads.filter(
-        ({ flowsInto }) => flowsInto === undefined || this.run.relevant.has(flowsInto),
+        ({ flowsInto }) => flowsInto === undefined || this.#run.relevant.has(flowsInto),
       );
-      const variables = new Set([this.part, ...sources].map(({ variable }) => variable));
+      const variables = new Set([this.#part, ...sources].map(({ variable }) => variable));
       const key = [
         step.key,
         ...[...variables].map((i) => `${i} ${textOfPartial(before[i]!)}`),
@@ -192,14 +195,14 @@ class SharedPart {
   }
 
   #after(event: Footprint, number: number): readonly number[] {
-    const { variable, path } = this.part;
+    const { variable, path } = this.#part;
     const [value, known] = [this.#values[number]!, event.before[variable]!];
     this.#ownWork += 1;
     if (!mayEqual(valueAt(known, path), value)) return [];
     const results = this.#resultsOf(event);
     if (!results.has(number)) {
       const before = event.before.with(variable, meetAt(known, path, value));
-      const { outcomes } = this.run.footprintOf(event.step, before);
+      const { outcomes } = this.#run.footprintOf(event.step, before);
       results.set(
         number,
         outcomes.map(({ after }) => this.#numberOf(valueAt(after[variable]!, path))),

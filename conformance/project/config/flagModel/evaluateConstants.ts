@@ -20,13 +20,22 @@ const valueLengthMax = 512 * 1024;
 class ConstantEvaluator {
   /** The values as TLA+ text, in the order of their evaluation. */
   readonly values = new Map<string, string>();
+  readonly #flags: readonly ConstantFlag[];
+  #cfg: Cfg;
+  readonly #source: SpecSource;
+  readonly #parser: ExpressionParser;
 
   constructor(
-    private readonly flags: readonly ConstantFlag[],
-    private cfg: Cfg,
-    private readonly source: SpecSource,
-    private readonly parser: ExpressionParser,
-  ) {}
+    flags: readonly ConstantFlag[],
+    cfg: Cfg,
+    source: SpecSource,
+    parser: ExpressionParser,
+  ) {
+    this.#flags = flags;
+    this.#cfg = cfg;
+    this.#source = source;
+    this.#parser = parser;
+  }
 
   /** `waiting` are the flags whose values depend on this one. */
   async evaluate(flag: ConstantFlag, waiting: readonly ConstantFlag[] = []): Promise<void> {
@@ -36,7 +45,7 @@ class ConstantEvaluator {
       throw flagError(label, `the value depends on ${name} itself`, `Write it without ${name}.`);
     try {
       const value = await this.#valueOf(flag, [...waiting, flag]);
-      this.cfg = withEntries(this.cfg, [valueEntry(flag, value)]);
+      this.#cfg = withEntries(this.#cfg, [valueEntry(flag, value)]);
       this.values.set(name, value);
     } catch (error) {
       throw error instanceof ExpressionError ? error.quoted(`${label}: `) : error;
@@ -47,9 +56,9 @@ class ConstantEvaluator {
     { name, expression }: ConstantFlag,
     waiting: readonly ConstantFlag[],
   ): Promise<string> {
-    const options = { modelValues: modelValuesIn(this.cfg), createsModelValues: true };
-    const parsed = await this.parser.parse([expression], options);
-    const used = usedDefinitions(parsed, this.cfg.constants);
+    const options = { modelValues: modelValuesIn(this.#cfg), createsModelValues: true };
+    const parsed = await this.#parser.parse([expression], options);
+    const used = usedDefinitions(parsed, this.#cfg.constants);
     if (parsed.definitions.get(expression)!.level > 0) {
       const variable = used.find(({ kind }) => kind === 'variable')?.name;
       throw new ExpressionError(
@@ -57,10 +66,10 @@ class ConstantEvaluator {
         'Use no variable or prime. A model value needs a name that the spec does not have.',
       );
     }
-    for (const other of this.flags)
+    for (const other of this.#flags)
       if (used.some((each) => each.name === other.name)) await this.evaluate(other, waiting);
-    const unit = writeExpressions(parsed, this.cfg);
-    const order = await orderRules({ ...this.source, cfgText: formatCfg(this.cfg) });
+    const unit = writeExpressions(parsed, this.#cfg);
+    const order = await orderRules({ ...this.#source, cfgText: formatCfg(this.#cfg) });
     const { value, error } = tryEvaluate(() =>
       evaluate({ ...unit, order: withWordsOf(expression, order) }),
     );

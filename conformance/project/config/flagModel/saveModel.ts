@@ -38,11 +38,10 @@ class PlainModel implements Spelling {
   readonly lines = new Set<string>();
   readonly #names: Set<string>;
   readonly #constantsByModelValue = new Map<string, string>();
+  readonly #syntax: SpecSyntax;
 
-  constructor(
-    cfg: Cfg,
-    private readonly syntax: SpecSyntax,
-  ) {
+  constructor(cfg: Cfg, syntax: SpecSyntax) {
+    this.#syntax = syntax;
     const { constants } = cfg;
     this.#names = new Set(syntax.visible.map(({ name }) => name));
     for (const { name } of constants.filter(isSelfNamedModelValue))
@@ -70,7 +69,7 @@ class PlainModel implements Spelling {
         (word) => !word.includes('\\'),
       );
     const words = wordsOf(cfg.constants);
-    const usesChoose = this.syntax.cfgUses(formatCfg(cfg), /Choose$/);
+    const usesChoose = this.#syntax.cfgUses(formatCfg(cfg), /Choose$/);
     if (!usesChoose || isDeepStrictEqual(words, wordsOf(this.constants))) return;
     const name = this.#claimName('MCStringOrder');
     this.lines.add(`CONSTANT ${name} \\* Its value keeps the order in which CHOOSE tries strings.`);
@@ -103,8 +102,8 @@ class PlainModel implements Spelling {
   }
 
   negative(magnitude: number): string {
-    if (this.syntax.homeModule('-.') === 'Integers') return `-${magnitude}`;
-    if (this.syntax.homeModule('-') === 'Naturals') return `(0 - ${magnitude})`;
+    if (this.#syntax.homeModule('-.') === 'Integers') return `-${magnitude}`;
+    if (this.#syntax.homeModule('-') === 'Naturals') return `(0 - ${magnitude})`;
     this.lines.add('BisimNaturals == INSTANCE Naturals');
     return `BisimNaturals!-(0, ${magnitude})`;
   }

@@ -27,10 +27,13 @@ const memoizedVariablesMax = 12;
  * while every variable that it was computed from is unchanged.
  */
 class Memoizer {
-  constructor(
-    private readonly analysis: Analysis,
-    private readonly code: Code,
-  ) {}
+  readonly #analysis: Analysis;
+  readonly #code: Code;
+
+  constructor(analysis: Analysis, code: Code) {
+    this.#analysis = analysis;
+    this.#code = code;
+  }
 
   /**
    * Returns the JavaScript names of the variables that the operator reads, or undefined if it
@@ -41,8 +44,8 @@ class Memoizer {
     { isNext, substitution }: Scope,
   ): readonly string[] | undefined {
     if (operator.params.length > 1 || substitution !== undefined) return undefined;
-    const { variables, primes, callsParameter } = this.analysis.operatorDependencies(operator);
-    if (primes || callsParameter || !this.analysis.iterates(operator.body)) return undefined;
+    const { variables, primes, callsParameter } = this.#analysis.operatorDependencies(operator);
+    if (primes || callsParameter || !this.#analysis.iterates(operator.body)) return undefined;
     if (variables >>> bitsMax !== 0) return undefined;
     const indexes = Array.from({ length: bitsMax }, (_, i) => i).filter(
       (i) => (variables >> i) & 1,
@@ -54,7 +57,7 @@ class Memoizer {
 
   /** Returns the name of a function that calls `name` only on a cache miss. */
   function(name: string, param: string | undefined, variablesRead: readonly string[]): string {
-    const { code } = this;
+    const code = this.#code;
     const [wrapper, cache] = [code.fresh('g'), code.fresh('r')];
     code.addTopLevel(`const ${cache} = new RecentResults();`);
     if (variablesRead.length > 0)

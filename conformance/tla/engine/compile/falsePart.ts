@@ -58,16 +58,18 @@ function calleeOf(c: Compiler, term: Term, scope: Scope): readonly [Operator, Sc
 
 export class FalsePartWriter {
   #expansions = 0;
+  readonly #c: Compiler;
+  readonly #writeReport: (part: Operand, descent: Descent) => void;
 
   /** `writeReport` writes the code that runs at the innermost part. */
-  constructor(
-    private readonly c: Compiler,
-    private readonly writeReport: (part: Operand, descent: Descent) => void,
-  ) {}
+  constructor(c: Compiler, writeReport: (part: Operand, descent: Descent) => void) {
+    this.#c = c;
+    this.#writeReport = writeReport;
+  }
 
   /** The term must have the value `descent.truth`. The code returns from the enclosing function. */
   write([term, scope]: Operand, descent: Descent): void {
-    const { c } = this;
+    const c = this.#c;
     if (term.kind === 'let')
       return this.write([term.body, c.calls.bindDefinitions(term, scope)], descent);
     if (term.kind === 'instance')
@@ -78,13 +80,13 @@ export class FalsePartWriter {
         : term.kind === 'binding'
           ? this.#enterQuantifier(term, scope, descent)
           : this.#enterDefinition(term, scope, descent);
-    if (!isEntered) this.writeReport([term, scope], descent);
+    if (!isEntered) this.#writeReport([term, scope], descent);
     c.code.add('return;');
   }
 
   /** Like `write`, but does nothing unless the term has the value `descent.truth`. */
   writeIfDeciding([term, scope]: Operand, descent: Descent): void {
-    const { c } = this;
+    const c = this.#c;
     c.code.block(`if (${descent.truth ? '' : '!'}(${c.truth(term, scope)}))`, () =>
       this.write([term, scope], descent),
     );
@@ -95,7 +97,7 @@ export class FalsePartWriter {
     scope: Scope,
     descent: Descent,
   ): boolean {
-    const { c } = this;
+    const c = this.#c;
     const { truth } = descent;
     const enter = (part: Term): void => this.write([part, scope], descent);
     const enterIf = (condition: Term, part: Term): void =>
@@ -127,7 +129,7 @@ export class FalsePartWriter {
   }
 
   #isCompound(term: Term, scope: Scope): boolean {
-    return term.kind === 'binding' || calleeOf(this.c, term, scope) !== undefined;
+    return term.kind === 'binding' || calleeOf(this.#c, term, scope) !== undefined;
   }
 
   #enterQuantifier(
@@ -136,7 +138,7 @@ export class FalsePartWriter {
     descent: Descent,
   ): boolean {
     if (name !== (descent.truth ? '$BoundedExists' : '$BoundedForall')) return false;
-    const { c } = this;
+    const c = this.#c;
     (c.isInTlcOrder ? forEachInTlcOrder : forEachBinding)(c, binders, scope, (inner) => {
       const bound = binders.flatMap(({ params }) => params.map((each) => [each, inner] as const));
       const witnesses = [...descent.witnesses, ...bound];
@@ -146,7 +148,7 @@ export class FalsePartWriter {
   }
 
   #enterDefinition(term: Term, scope: Scope, descent: Descent): boolean {
-    const { c } = this;
+    const c = this.#c;
     if (!('args' in term) || ++this.#expansions > expansionsMax) return false;
     const definition = term.args.length === 0 ? definitionOf(term, scope) : undefined;
     if (definition !== undefined) {

@@ -148,8 +148,11 @@ export class Probes {
   readonly definitions: Probe[] = [];
   /** The names of the definitions around the term that is being written. */
   #callers: readonly string[] = [];
+  readonly #options: ProbeOptions;
 
-  constructor(private readonly options: ProbeOptions = {}) {}
+  constructor(options: ProbeOptions = {}) {
+    this.#options = options;
+  }
 
   /**
    * Writes code that reports the innermost false part of a property and returns, if the property is
@@ -209,7 +212,7 @@ export class Probes {
    * without that probe, but with probes on the term's parts.
    */
   writeInstrumented(c: Compiler, search: Search, operand: Operand, then: Continuation): void {
-    if (!this.options.actions?.has(operand[0])) return this.#writeTerm(c, search, operand, then);
+    if (!this.#options.actions?.has(operand[0])) return this.#writeTerm(c, search, operand, then);
     c.code.add(`listener.enterAction([${argumentsOf(c, operand).join(', ')}]);`);
     this.#writeTerm(c, search, operand, then);
     c.code.add('listener.leaveAction();');
@@ -224,9 +227,9 @@ export class Probes {
       );
     }
     const isAction = c.level(term, scope).mayPrime;
-    const resume = this.options.isResumable ? c.code.toVariable(closureOf(c, then)) : undefined;
+    const resume = this.#options.isResumable ? c.code.toVariable(closureOf(c, then)) : undefined;
     const proceed = resume === undefined ? then : (): void => c.code.add(`${resume}();`);
-    const entersGuards = !this.options.isBrief;
+    const entersGuards = !this.#options.isBrief;
     const name = nameOf(term);
     if (term.kind === 'binding' && name === '$BoundedExists' && (isAction || entersGuards))
       // Without an element, the effects inside an `\E` cannot be evaluated.
@@ -310,7 +313,7 @@ export class Probes {
       first?.kind === 'parameter' && isFilterParameterId(first.id) ? first.name : undefined;
     const isArgument = nameOf(term) === '$Accepts';
     const span = isArgument ? { ...term.span, parts: [`${param} = `, term.span] } : term.span;
-    const operands = this.options.isBrief ? [] : operandsOf(c, term, scope);
+    const operands = this.#options.isBrief ? [] : operandsOf(c, term, scope);
     const shown = operands.map((operand) => operand.span);
     const probe = {
       span,

@@ -47,14 +47,16 @@ export class RecursiveActions {
   readonly #enclosing: Closure[] = [];
   /** The closures of recursive functions, by the entry through which each refers to itself. */
   readonly #functions = new Map<ScopeEntry | undefined, string>();
+  readonly #c: Compiler;
+  readonly #steps: Search;
 
-  constructor(
-    private readonly c: Compiler,
-    private readonly steps: Search,
-  ) {}
+  constructor(c: Compiler, steps: Search) {
+    this.#c = c;
+    this.#steps = steps;
+  }
 
   searchCall(call: Extract<Term, { kind: 'call' }>, scope: Scope, then: Continuation): void {
-    const { code, calls, analysis } = this.c;
+    const { code, calls, analysis } = this.#c;
     const { operator, args } = call;
     const enclosing = this.#enclosing.filter((each) => each.operator === operator);
     const identities = args.map(
@@ -73,7 +75,7 @@ export class RecursiveActions {
     ];
     let js = enclosing.find((each) => each.key.every((part, i) => part === key[i]))?.js;
     if (js === undefined) {
-      if (enclosing.length === closuresPerOperatorMax) return this.steps.test(call, scope, then);
+      if (enclosing.length === closuresPerOperatorMax) return this.#steps.test(call, scope, then);
       js = code.fresh('R');
       const params = passed.map(({ source: _, ...entry }) => ({ ...entry, js: code.fresh('a') }));
       const inside = withNames(
@@ -96,22 +98,22 @@ export class RecursiveActions {
   }
 
   #isInlined(operator: Operator, arg: Term, scope: Scope): boolean {
-    const { analysis } = this.c;
+    const { analysis } = this.#c;
     if (arg.kind === 'operator') return true;
-    const level = this.c.level(arg, scope);
+    const level = this.#c.level(arg, scope);
     const mayBePrimed = level.readsState && analysis.primesArguments(operator);
     if (!mayBePrimed && !dependsOnNext(level, scope)) return false;
     if (arg.kind === 'parameter' && arg.args.length === 0)
-      return bodyOf(this.c, arg, scope) !== undefined;
+      return bodyOf(this.#c, arg, scope) !== undefined;
     const isFirstCall = this.#enclosing.every((each) => each.operator !== operator);
     return isFirstCall || analysis.dependencies(arg).free.size === 0;
   }
 
   /** The expression that was first passed as this argument, and the meanings of its names. */
   #identityOf(arg: Term, scope: Scope): unknown[] {
-    const source = arg.kind === 'parameter' && arg.args.length === 0 && bodyOf(this.c, arg, scope);
+    const source = arg.kind === 'parameter' && arg.args.length === 0 && bodyOf(this.#c, arg, scope);
     if (source) return this.#identityOf(...source);
-    const meanings = meaningsOf(this.c.analysis.dependencies(arg), scope);
+    const meanings = meaningsOf(this.#c.analysis.dependencies(arg), scope);
     if (arg.kind !== 'operator') return [arg, ...meanings];
     const forwarded = scope.names.get(forwardedParameter(arg.operator) ?? '');
     return forwarded?.kind === 'operator'
@@ -125,7 +127,7 @@ export class RecursiveActions {
     scope: Scope,
     then: Continuation,
   ): void {
-    const { c } = this;
+    const c = this.#c;
     const callWithArgument = (js: string): void =>
       this.#call(js, [c.value(term.args[1]!, scope)], then);
     let [fn, at]: ScopedTerm = [term.args[0]!, scope];
@@ -133,7 +135,7 @@ export class RecursiveActions {
       const known = fn.kind === 'parameter' && this.#functions.get(at.names.get(fn.id));
       if (known) return callWithArgument(known);
       const body = enterBody(c, fn, at);
-      if (body === undefined) return this.steps.test(term, scope, then);
+      if (body === undefined) return this.#steps.test(term, scope, then);
       [fn, at] = body;
     }
     const [js, argument, body] = [c.code.fresh('R'), c.code.fresh('x'), fn.args[0]!];
@@ -153,16 +155,16 @@ export class RecursiveActions {
   }
 
   #define(js: string, params: readonly string[], enter: () => ScopedTerm): void {
-    const { code } = this.c;
+    const { code } = this.#c;
     const then = code.fresh('g');
     code.block(`const ${js} = (${[...params, then].join(', ')}) =>`, () => {
       code.add('spend(1);');
-      this.steps.search(...enter(), () => code.add(`${then}();`));
+      this.#steps.search(...enter(), () => code.add(`${then}();`));
     });
   }
 
   #call(js: string, args: readonly string[], then: Continuation): void {
-    const { code } = this.c;
+    const { code } = this.#c;
     code.add(`${js}(${[...args, `() => {\n${code.capture(then).lines}\n}`].join(', ')});`);
   }
 }

@@ -102,8 +102,11 @@ export class PartialEvaluator {
   #workMax = 0;
   #isPrimed = false;
   readonly #conditionalOf = cached((term: Term) => conditionalOf(operandsOf(term), term));
+  readonly #exact: Exact;
 
-  constructor(private readonly exact: Exact) {}
+  constructor(exact: Exact) {
+    this.#exact = exact;
+  }
 
   /** Throws `UnsupportedError` if the action cannot be analysed. Unknown arguments may be anything. */
   run(
@@ -125,7 +128,7 @@ export class PartialEvaluator {
   #unfold(term: Term, names: Names): Closure {
     spend(1);
     if (++this.work > this.#workMax) throw new UnsupportedError('so large a footprint', term.span);
-    const closure = unfold(this.exact.analysis, term, names);
+    const closure = unfold(this.#exact.analysis, term, names);
     if (operatorName(closure.term) !== '$Case') return closure;
     return this.#unfold(this.#conditionalOf(closure.term), closure.names);
   }
@@ -146,7 +149,7 @@ export class PartialEvaluator {
       from: FootprintBranch,
     ): readonly FootprintBranch[] =>
       this.#inTurn(parts, from, ([part, value], each) => this.#assume(part, value, names, each));
-    const isAction = (): boolean => this.exact.analysis.dependencies(term).primes;
+    const isAction = (): boolean => this.#exact.analysis.dependencies(term).primes;
     switch (name) {
       case '\\lnot':
       case '\\neg':
@@ -294,7 +297,7 @@ export class PartialEvaluator {
   }
 
   #unassigned(term: Term, { next, isHypothetical }: FootprintBranch): number {
-    const index = term.kind === 'variable' ? this.exact.variables.get(term.id) : undefined;
+    const index = term.kind === 'variable' ? this.#exact.variables.get(term.id) : undefined;
     return index !== undefined && next[index] === undefined && !isHypothetical ? index : -1;
   }
 
@@ -324,7 +327,7 @@ export class PartialEvaluator {
     const body = (inner: Names, each: FootprintBranch): readonly FootprintBranch[] =>
       this.#assume(term.args[0]!, holds, inner, each);
     const isExistential = holds === (term.name === '$BoundedExists');
-    const isAction = this.exact.analysis.dependencies(term).primes;
+    const isAction = this.#exact.analysis.dependencies(term).primes;
     const scopes = isExistential && isAction ? undefined : this.#enumerate(term, names, branch);
     if (!isExistential) return scopes && this.#inTurn(scopes, branch, body);
     // A guard that chooses among known values would multiply the branches, and tell nothing.
@@ -401,7 +404,7 @@ export class PartialEvaluator {
   }
 
   #variable(id: string, branch: FootprintBranch): Result {
-    const index = this.exact.variables.get(id) ?? -1;
+    const index = this.#exact.variables.get(id) ?? -1;
     const result = this.#isPrimed || index < 0 ? branch.next[index] : branch.place(index);
     if (result === undefined)
       throw new UnsupportedError('a footprint that reads an unassigned variable');
@@ -413,7 +416,7 @@ export class PartialEvaluator {
     if (term.kind === 'number') return term.value;
     if (term.kind === 'string') return string(term.value);
     if (term.kind === 'variable') return this.#variable(term.id, branch);
-    if (isClosedTerm(this.exact.analysis, term)) return this.exact.constant(term) ?? unknown;
+    if (isClosedTerm(this.#exact.analysis, term)) return this.#exact.constant(term) ?? unknown;
     if (term.kind === 'binding') return this.#evaluateBinding(term, names, branch);
     if (term.kind === 'at' || (term.kind === 'parameter' && term.args.length === 0)) {
       const meaning = lookUp(names, term.kind === 'at' ? '@' : term.id);
@@ -466,7 +469,7 @@ export class PartialEvaluator {
       : undefined;
     if (special !== undefined) return special;
     const values = operands.map((each) => branch.read(each));
-    return (values.every(isKnown) ? this.exact.apply(term, values) : undefined) ?? unknown;
+    return (values.every(isKnown) ? this.#exact.apply(term, values) : undefined) ?? unknown;
   }
 
   #except(base: Result, pair: Term, names: Names, branch: FootprintBranch): Result {
@@ -533,12 +536,12 @@ export class PartialEvaluator {
 
   /** Reads everything that a term mentions. */
   #readAll(term: Term, names: Names, branch: FootprintBranch): PartialValue {
-    const { analysis } = this.exact;
+    const { analysis } = this.#exact;
     const { free, primes, primed } = analysis.dependencies(term);
     if (primes || primed.size > 0)
       throw new UnsupportedError('this action in a footprint', term.span);
     for (const id of analysis.reachableDeclarations(term))
-      if (this.exact.variables.has(id)) branch.read(this.#variable(id, branch));
+      if (this.#exact.variables.has(id)) branch.read(this.#variable(id, branch));
     for (let each = names; each !== undefined; each = each.outer) {
       const { id, meaning } = each;
       if (!free.has(id) || 'root' in meaning) continue;

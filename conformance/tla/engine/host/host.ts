@@ -34,21 +34,22 @@ export const stateRecord = (variables: readonly string[], state: State): Value =
  * hold secrets.
  */
 class OpaqueRecord extends Fcn {
-  constructor(
-    private readonly name: string,
-    { domain, values }: Fcn,
-    private readonly missingKeyError: (key: string) => Error,
-  ) {
+  readonly #name: string;
+  readonly #missingKeyError: (key: string) => Error;
+
+  constructor(name: string, { domain, values }: Fcn, missingKeyError: (key: string) => Error) {
     super(domain, values);
+    this.#name = name;
+    this.#missingKeyError = missingKeyError;
   }
 
   override apply(key: Value): Value {
-    if (this.domain.at(key) < 0) throw this.missingKeyError(show(key));
+    if (this.domain.at(key) < 0) throw this.#missingKeyError(show(key));
     return super.apply(key);
   }
 
   override format(): string {
-    return this.name;
+    return this.#name;
   }
 }
 

@@ -65,12 +65,14 @@ export class FailedExpression {
   readonly owner: Definition | undefined;
   /** The expression itself, followed by the applications around it, innermost first. */
   readonly path: readonly Expression[];
+  readonly #tracked: readonly TrackedValue[];
 
   constructor(
     readonly context: ModelContext,
     readonly span: Span,
-    private readonly tracked: readonly TrackedValue[],
+    tracked: readonly TrackedValue[],
   ) {
+    this.#tracked = tracked;
     const owners = [...context.syntax.definitions]
       .filter((each) => each.body !== undefined && contains(each.span, span))
       .sort((a, b) => b.span.line - a.span.line || b.span.column - a.span.column);
@@ -80,7 +82,7 @@ export class FailedExpression {
     );
     this.path = around
       .reverse()
-      .filter((each) => !this.isKeyList(each))
+      .filter((each) => !this.#isKeyList(each))
       .map((each) => this.describe(each));
   }
 
@@ -90,7 +92,7 @@ export class FailedExpression {
   }
 
   /** SANY makes a tuple of the keys in `f[a, b]`, and gives it the span of the whole application. */
-  private isKeyList(element: XmlElement): boolean {
+  #isKeyList(element: XmlElement): boolean {
     const { syntax, texts } = this.context;
     return (
       syntax.operator(element)?.name === '$Tuple' && texts.quote(spanOf(element)).endsWith(']')
@@ -99,7 +101,7 @@ export class FailedExpression {
 
   describe(element: XmlElement): Expression {
     const span = spanOf(element);
-    if (this.isKeyList(element)) {
+    if (this.#isKeyList(element)) {
       const keys = this.context.syntax.operands(element).map((each) => this.describe(each).text);
       const text = `<<${keys.join(', ')}>>`;
       return {
@@ -121,7 +123,7 @@ export class FailedExpression {
   }
 
   valueAt(span: Span): Value | undefined {
-    return this.tracked.findLast((each) => isSameSpan(each.span, span))?.value;
+    return this.#tracked.findLast((each) => isSameSpan(each.span, span))?.value;
   }
 
   operands(expression = this.expression): Expression[] {

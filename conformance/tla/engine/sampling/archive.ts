@@ -47,11 +47,13 @@ export class Archive {
   };
   #queue: Cell[] = [];
   #nextMeasurement = 0;
+  readonly #random: Random;
+  readonly #bytesMax: number;
 
-  constructor(
-    private readonly random: Random,
-    private readonly bytesMax: number,
-  ) {}
+  constructor(random: Random, bytesMax: number) {
+    this.#random = random;
+    this.#bytesMax = bytesMax;
+  }
 
   group(family: Family, id: number, relevance = 1): Group {
     let group = this.groups[family].get(id);
@@ -115,8 +117,8 @@ export class Archive {
       const groups = this.#allGroups();
       const ends = groups.flatMap(({ cells }) => Array.from(cells.values(), ({ step }) => step));
       const { steps, bytesPerStep } = retainedBy(ends);
-      if (steps * bytesPerStep + this.size * cellBytes <= this.bytesMax) {
-        this.#nextMeasurement = stepCount + Math.min(stepCount + 1, this.bytesMax / bytesPerStep);
+      if (steps * bytesPerStep + this.size * cellBytes <= this.#bytesMax) {
+        this.#nextMeasurement = stepCount + Math.min(stepCount + 1, this.#bytesMax / bytesPerStep);
         return;
       }
       const costMax = ends.sort((a, b) => b.cost - a.cost)[ends.length >> 3]!.cost;
@@ -133,7 +135,7 @@ export class Archive {
 
   /** Weighing reads every cell, so a larger archive draws more picks at a time. */
   #refill(): void {
-    const { random } = this;
+    const random = this.#random;
     for (const family of Object.keys(shares) as Family[]) {
       const depthPower = 1 + random.below(3);
       const weightOf = ({ visits, step }: Cell): number =>

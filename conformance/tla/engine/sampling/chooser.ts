@@ -60,8 +60,11 @@ export class Chooser {
   hasDrawn = false;
   /** Grows with the loops and their lengths: a measure of time that is the same on every machine. */
   work = 0;
+  readonly #random: Random;
 
-  constructor(private readonly random: Random) {}
+  constructor(random: Random) {
+    this.#random = random;
+  }
 
   skips(value: Value): boolean {
     if (this.paused === 0 || (typeof value === 'object' && value.form !== 0)) return false;
@@ -71,7 +74,7 @@ export class Chooser {
   open(set: Value): readonly Value[] {
     const isDrawn = this.isInitial && sizeOf(asSet(set)) > enumeratedMax;
     this.hasDrawn ||= isDrawn;
-    const items = isDrawn ? [draw(asSet(set), this.random)] : elements(set);
+    const items = isDrawn ? [draw(asSet(set), this.#random)] : elements(set);
     const { length } = items;
     spend(length);
     this.work += 1 + (length >> 3);
@@ -84,7 +87,7 @@ export class Chooser {
       return similar.sort((a, b) => distance(a, wanted) - distance(b, wanted));
     }
     if (length > 1) {
-      const bits = this.random.below(length * primes.length);
+      const bits = this.#random.below(length * primes.length);
       this.start = Math.floor(bits / primes.length);
       this.stride = primes[bits % primes.length]! % length;
     }

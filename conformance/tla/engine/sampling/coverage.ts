@@ -56,13 +56,14 @@ export class Coverage {
   /** For each property, a bit for each variable that it reads. */
   readonly #inputs = new Map<string, number>();
   readonly #views: View[] = [];
+  readonly #stepper: Stepper;
+  readonly #archive: Archive;
+  readonly #random: Random;
 
-  constructor(
-    private readonly stepper: Stepper,
-    private readonly archive: Archive,
-    private readonly random: Random,
-    first: State,
-  ) {
+  constructor(stepper: Stepper, archive: Archive, random: Random, first: State) {
+    this.#stepper = stepper;
+    this.#archive = archive;
+    this.#random = random;
     const columns = (this.#columns = columnsOf(first, stepper.compiled.objects));
     const width = ({ keys }: Column): number => columns.filter((each) => each.keys === keys).length;
     this.#tables = columns
@@ -92,7 +93,7 @@ export class Coverage {
 
   /** Adds a view, mostly of columns that one property reads. It may replace the oldest. */
   refine(): void {
-    const { random } = this;
+    const random = this.#random;
     if (this.#columns.length === 0) return;
     const isLocal = random.below(2) === 0;
     const chosen = [random.weighted(this.#columns, ({ relevance }) => relevance)];
@@ -111,14 +112,14 @@ export class Coverage {
     }));
     const reads = chosen.reduce((bits, { bit }) => bits | bit, 0);
     this.#views.push({ id: (this.#views.at(-1)?.id ?? 0) + 1, reads, isLocal, roles });
-    if (this.#views.length > viewsMax) this.archive.forget('view', this.#views.shift()!.id);
+    if (this.#views.length > viewsMax) this.#archive.forget('view', this.#views.shift()!.id);
   }
 
   /** The step must be the last that the stepper has taken. */
   record(step: Step): void {
-    const { archive } = this;
+    const archive = this.#archive;
     for (const column of this.#columns) column.load(step.state, this.#processes);
-    const { items, length } = this.stepper.checker.reasons;
+    const { items, length } = this.#stepper.checker.reasons;
     for (let i = 0; i < length; i += 2)
       archive.add(archive.group('reason', items[i]!), items[i + 1]!, step);
     for (const view of this.#views)
@@ -129,7 +130,7 @@ export class Coverage {
 
   /** Records each new value, and pairs the step's rarest event with each fact about its process. */
   #recordChanges(step: Step): void {
-    const { archive } = this;
+    const archive = this.#archive;
     const columns = this.#columns;
     let rarest = archive.group('event', step.move, 0.2);
     rarest.occurrences++;
@@ -145,7 +146,7 @@ export class Coverage {
       if (row >= 0)
         archive.add(archive.group('value', i, relevance), mix(sizes[row]!, ranks[row]!), step);
     }
-    if (rarest.occurrences > pairedOccurrences * rarest.relevance && this.random.below(4) > 0)
+    if (rarest.occurrences > pairedOccurrences * rarest.relevance && this.#random.below(4) > 0)
       return;
     for (let i = 0; i < columns.length; i++) {
       const row = columns[i]!.relevance < relevanceMin ? -1 : columns[i]!.rowOf(step);

@@ -30,11 +30,12 @@ class MoveProfile {
 export class Scheduler {
   readonly #moves: readonly MoveProfile[];
   #needed = 1;
+  readonly #stepper: Stepper;
+  readonly #random: Random;
 
-  constructor(
-    private readonly stepper: Stepper,
-    private readonly random: Random,
-  ) {
+  constructor(stepper: Stepper, random: Random) {
+    this.#stepper = stepper;
+    this.#random = random;
     this.#moves = stepper.compiled.moves.map(() => new MoveProfile());
   }
 
@@ -64,14 +65,14 @@ export class Scheduler {
 
   /** Holds back the spontaneous moves, and a few others in case they are faults, until all else is done. */
   calmPhase(): Phase {
-    const { random } = this;
+    const random = this.#random;
     const weightOf = ({ isSpontaneous }: MoveProfile): number =>
       Math.ceil((isSpontaneous || random.below(10) === 0 ? 1 : 2_000) * 30 ** random.fraction());
     return { weights: this.#moves.map(weightOf) };
   }
 
   swarmPhase(): Phase {
-    const { random } = this;
+    const random = this.#random;
     const hasLearnt = this.#needed > 1;
     const isByUrgency = hasLearnt && random.below(2) === 0;
     const bias = random.fraction();
@@ -89,7 +90,7 @@ export class Scheduler {
     const [salt, delayedOf256] = [random.below(2 ** 29), random.below(50)];
     const accepts = ({ actor, move }: Step): boolean =>
       actor === undefined ||
-      (!this.stepper.chooser.skips(actor) &&
+      (!this.#stepper.chooser.skips(actor) &&
         mix(salt + move, hashOf(actor)) >>> 24 >= delayedOf256);
     return { weights, paused, accepts };
   }
@@ -99,17 +100,17 @@ export class Scheduler {
     const weights = phase.weights.slice();
     for (let total = weights.reduce((a, b) => a + b); total > 0;) {
       let move = 0;
-      let left = this.random.below(total);
+      let left = this.#random.below(total);
       while (left >= weights[move]!) left -= weights[move++]!;
       total -= weights[move]!;
       weights[move] = 0;
       const profile = this.#moves[move]!;
-      const step = this.stepper.take(from, move, phase);
+      const step = this.#stepper.take(from, move, phase);
       profile.tried++;
       if (step === undefined) continue;
       profile.taken++;
       profile.choosesActorFirst &&= step.actor === undefined || step.actor === step.choices[0];
-      if (profile.isSpontaneous && this.random.below(2) === 0) phase.weights[move] = 0;
+      if (profile.isSpontaneous && this.#random.below(2) === 0) phase.weights[move] = 0;
       return step;
     }
     return undefined;
@@ -118,6 +119,6 @@ export class Scheduler {
   /** Takes any step of the move by this process. */
   stepOf(from: Step, move: number, actor: Value | undefined): Step | undefined {
     const wanted = this.#moves[move]!.choosesActorFirst ? [actor] : [];
-    return this.stepper.take(from, move, { wanted, accepts: (step) => step.actor === actor });
+    return this.#stepper.take(from, move, { wanted, accepts: (step) => step.actor === actor });
   }
 }

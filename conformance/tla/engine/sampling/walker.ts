@@ -34,15 +34,17 @@ export class Walker {
   #trimmingSteps = 0;
   #calmSteps = 0;
   #surpriseThreshold = 0.01;
+  readonly #stepper: Stepper;
+  readonly #archive: Archive;
+  readonly #random: Random;
+  /** Whether trimmed paths teach the weights of moves, and edited paths take detours. */
+  readonly #learns: boolean;
 
-  constructor(
-    private readonly stepper: Stepper,
-    private readonly archive: Archive,
-    private readonly random: Random,
-    initial: Step,
-    /** Whether trimmed paths teach the weights of moves, and edited paths take detours. */
-    private readonly learns: boolean,
-  ) {
+  constructor(stepper: Stepper, archive: Archive, random: Random, initial: Step, learns: boolean) {
+    this.#stepper = stepper;
+    this.#archive = archive;
+    this.#random = random;
+    this.#learns = learns;
     this.#initial = initial;
     this.#scheduler = new Scheduler(stepper, random);
     this.#coverage = new Coverage(stepper, archive, random, initial.state);
@@ -50,7 +52,7 @@ export class Walker {
   }
 
   *run(): Steps {
-    const { archive } = this;
+    const archive = this.#archive;
     this.#scheduler.markSpontaneous(yield* this.#openingSteps());
     for (let sizeBefore = 0; ;) {
       const stepCount = this.#recordedSteps + this.#trimmingSteps;
@@ -66,7 +68,7 @@ export class Walker {
 
   /** Returns a step of each move that is enabled at first, after any prologue such as a setup action. */
   *#openingSteps(): Steps<Step[]> {
-    const { stepper } = this;
+    const stepper = this.#stepper;
     for (let at = this.#initial; ;) {
       const steps = stepper.compiled.moves.flatMap((_, move) => stepper.take(at, move) ?? []);
       yield* steps;
@@ -79,21 +81,22 @@ export class Walker {
 
   /** Reaches what needs long undisturbed progress, such as a third epoch or an overflowing counter. */
   *#walkCalmly(): Steps {
-    const { random } = this;
+    const random = this.#random;
     const { weights } = this.#scheduler.calmPhase();
-    let at = (random.below(2) === 0 ? this.archive.pick()?.step : undefined) ?? this.#drawInitial();
+    let at =
+      (random.below(2) === 0 ? this.#archive.pick()?.step : undefined) ?? this.#drawInitial();
     for (let left = random.below(20) === 0 ? 2_000 : 400; left > 0; left--) {
       this.#calmSteps++;
       const step = this.#scheduler.step(at, { weights: weights.slice() });
-      if (step === undefined) return this.stepper.expand(at);
+      if (step === undefined) return this.#stepper.expand(at);
       yield* this.#visit((at = step), 0);
     }
   }
 
   *#round(): Steps<Step> {
-    const { random } = this;
+    const random = this.#random;
     const isFresh = random.below(this.#hasSeveralInitial ? 5 : 30) === 0;
-    const cell = isFresh ? undefined : this.archive.pick();
+    const cell = isFresh ? undefined : this.#archive.pick();
     const mayTrim = 2 * this.#trimmingSteps < this.#recordedSteps;
     if (mayTrim && cell && cell.picks > 1 && cell.step.depth !== cell.trimmedDepth)
       yield* this.#trim(cell);
@@ -110,10 +113,10 @@ export class Walker {
 
   /** An initial predicate that rejects most candidates is given only a part of the time. */
   #drawInitial(): Step {
-    const { chooser } = this.stepper;
+    const { chooser } = this.#stepper;
     const workBefore = chooser.work;
-    if (4 * this.#initialWork > workBefore + this.archive.round) return this.#initial;
-    const drawn = this.stepper.take() ?? this.#initial;
+    if (4 * this.#initialWork > workBefore + this.#archive.round) return this.#initial;
+    const drawn = this.#stepper.take() ?? this.#initial;
     this.#initialWork += chooser.work - workBefore;
     this.#hasSeveralInitial ||= hashOf(tuple(drawn.state)) !== hashOf(tuple(this.#initial.state));
     return (this.#initial = drawn);
@@ -124,10 +127,10 @@ export class Walker {
    * its moves, because a bug often needs a fault at exactly that moment.
    */
   *#visit(step: Step, lookahead = lookaheadMax): Steps<boolean> {
-    this.archive.surprise = 0;
+    this.#archive.surprise = 0;
     this.#recordedSteps++;
     if (step.depth <= storedDepthMax) this.#coverage.record(step);
-    const isSurprising = this.archive.surprise > this.#surpriseThreshold;
+    const isSurprising = this.#archive.surprise > this.#surpriseThreshold;
     if (isSurprising) this.#surpriseThreshold *= 1.01;
     else
       this.#surpriseThreshold = Math.max(
@@ -136,7 +139,7 @@ export class Walker {
       );
     yield step;
     if (!isSurprising || lookahead === 0 || step.actor === undefined) return isSurprising;
-    for (const move of this.stepper.compiled.moves.keys()) {
+    for (const move of this.#stepper.compiled.moves.keys()) {
       const next = this.#scheduler.stepOf(step, move, step.actor);
       if (next) yield* this.#visit(next, lookahead - 1);
     }
@@ -148,13 +151,13 @@ export class Walker {
     let at = from;
     let phase = scheduler.swarmPhase();
     for (let left = length; left > 0; left--) {
-      if (this.random.below(25) === 0) phase = scheduler.swarmPhase();
+      if (this.#random.below(25) === 0) phase = scheduler.swarmPhase();
       const step =
         scheduler.step(at, phase) ??
         scheduler.step(at, (phase = scheduler.swarmPhase())) ??
         scheduler.step(at, scheduler.openPhase());
       if (step === undefined) {
-        if (this.stepper.checkDeadlock) this.stepper.expand(at);
+        if (this.#stepper.checkDeadlock) this.#stepper.expand(at);
         break;
       }
       if (yield* this.#visit((at = step))) left = Math.max(left, Math.min(length, 8));
@@ -164,7 +167,7 @@ export class Walker {
 
   /** Changes a path at a random step, and repeats the rest of it. */
   *#edit(last: Step): Steps<Step> {
-    const { random } = this;
+    const random = this.#random;
     const path = pathTo(last).slice(1);
     const rest = path.slice(random.below(path.length));
     const chosen = rest[0]!;
@@ -197,7 +200,7 @@ export class Walker {
       case 'insert':
         return yield* this.#repeatLoosely(yield* this.#walk(from, 1 + random.below(8)), rest);
       case 'splice':
-        return yield* this.#repeatLoosely(this.archive.pick()!.step, path);
+        return yield* this.#repeatLoosely(this.#archive.pick()!.step, path);
     }
   }
 
@@ -205,7 +208,7 @@ export class Walker {
   *#repeat(from: Step, labels: readonly Label[]): Steps<Step> {
     let at = from;
     for (const label of labels) {
-      const step = this.stepper.repeat(at, label);
+      const step = this.#stepper.repeat(at, label);
       if (step) yield* this.#visit((at = step), 0);
     }
     return at;
@@ -218,10 +221,10 @@ export class Walker {
   *#repeatLoosely(from: Step, labels: readonly Label[]): Steps<Step> {
     const scheduler = this.#scheduler;
     const again = (at: Step, label: Label): Step | undefined =>
-      this.stepper.repeat(at, label) ?? scheduler.stepOf(at, label.move, label.actor);
+      this.#stepper.repeat(at, label) ?? scheduler.stepOf(at, label.move, label.actor);
     const phase = scheduler.urgentPhase();
     let at = from;
-    let failuresLeft = this.learns ? 2 : 0;
+    let failuresLeft = this.#learns ? 2 : 0;
     for (const label of labels) {
       let step = again(at, label);
       for (let detour = at; !step && failuresLeft > 0 && detour.depth < at.depth + 5;) {
@@ -243,7 +246,8 @@ export class Walker {
     for (const { move, choices, actor } of labels) {
       const wanted = choices.map((each) => renamed.get(each));
       const accepts = (step: Step): boolean => step.actor === (renamed.get(actor) ?? step.actor);
-      const step = this.stepper.take(at, move, { wanted, accepts }) ?? this.stepper.take(at, move);
+      const step =
+        this.#stepper.take(at, move, { wanted, accepts }) ?? this.#stepper.take(at, move);
       if (step === undefined) continue;
       choices.forEach((each, i) => renamed.set(each, step.choices[i]));
       renamed.set(actor, step.actor);
@@ -266,7 +270,7 @@ export class Walker {
     const [initial, ...path] = pathTo(cell.step);
     if (cell.step !== before) yield* this.#repeat(initial!, path);
     cell.trimmedDepth = cell.step.depth;
-    if (this.learns) this.#scheduler.learn(path);
+    if (this.#learns) this.#scheduler.learn(path);
     this.#examples.push(path.map(({ move, choices, actor }) => ({ move, choices, actor })));
     if (this.#examples.length > examplesMax) this.#examples.shift();
   }
@@ -280,7 +284,7 @@ export class Walker {
     let failures = 0;
     for (const old of path.slice(start).filter((step) => step === last || !isDropped(step))) {
       this.#trimmingSteps++;
-      const step = this.stepper.repeat(at, old);
+      const step = this.#stepper.repeat(at, old);
       if (step && old === last) yield* this.#visit(step, 0);
       else if (step) yield (at = step);
       else if (++failures === 3) return;

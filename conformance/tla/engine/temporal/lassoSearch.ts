@@ -51,11 +51,19 @@ const isShorter = (a: StateLasso, b: StateLasso): boolean =>
   (a.prefix.length - b.prefix.length || a.cycle.length - b.cycle.length) < 0;
 
 export class LassoSearch {
+  readonly #source: ProductSource;
+  readonly #conditions: readonly Fairness[];
+  readonly #assumptions: readonly Formula[];
+
   private constructor(
-    private readonly source: ProductSource,
-    private readonly conditions: readonly Fairness[],
-    private readonly assumptions: readonly Formula[],
-  ) {}
+    source: ProductSource,
+    conditions: readonly Fairness[],
+    assumptions: readonly Formula[],
+  ) {
+    this.#source = source;
+    this.#conditions = conditions;
+    this.#assumptions = assumptions;
+  }
 
   /** The graph must be complete. `fairness` has the temporal conjuncts of the specification. */
   static *of(
@@ -70,7 +78,7 @@ export class LassoSearch {
 
   /** Every state of the graph must be reachable. */
   *hasFairBehaviour(): Generator<void, boolean> {
-    if (this.assumptions.length === 0) return this.source.components.first !== undefined;
+    if (this.#assumptions.length === 0) return this.#source.components.first !== undefined;
     return (yield* this.#findLasso([], true)) !== undefined;
   }
 
@@ -91,9 +99,10 @@ export class LassoSearch {
     formulas: readonly Formula[],
     followsMerged: boolean,
   ): Generator<void, StateLasso | undefined> {
-    const { source, conditions } = this;
+    const source = this.#source;
+    const conditions = this.#conditions;
     if (source.components.first === undefined) return undefined;
-    const formula: Formula = { kind: 'and', parts: [...this.assumptions, ...formulas] };
+    const formula: Formula = { kind: 'and', parts: [...this.#assumptions, ...formulas] };
     const product = yield* Product.of(source, formula, followsMerged);
     const components = yield* FairComponents.of(product.steps, conditions, (nodes) =>
       product.eventualities.every((each) => nodes.some((node) => product.fulfils(node, each))),

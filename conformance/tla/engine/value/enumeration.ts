@@ -17,15 +17,18 @@ export class Enumeration implements Elements {
   #iterator: Iterator<Value, undefined> | undefined;
   /** The index of the element that the iterator yields next. */
   #position = 0;
+  readonly #generate: () => Iterable<Value>;
 
-  constructor(private readonly generate: () => Iterable<Value>) {}
+  constructor(generate: () => Iterable<Value>) {
+    this.#generate = generate;
+  }
 
   at(index: number): Value | undefined {
     spend(1);
     if (index < this.#prefix.length) return this.#prefix[index];
     let iterator = this.#iterator;
     if (iterator === undefined || index < this.#position) {
-      iterator = this.generate()[Symbol.iterator]();
+      iterator = this.#generate()[Symbol.iterator]();
       this.#position = 0;
     }
     // A generator that has thrown an error would appear to be complete, so it must not be kept.

@@ -12,7 +12,7 @@ export class ByteStreamWriter {
 
   /** `value` must be an integer from 0 to 2^53 - 1. */
   put(value: number): void {
-    if (this.length + 8 > this.bytes.length) this.reserve(8);
+    if (this.length + 8 > this.bytes.length) this.#reserve(8);
     while (value >= 128) {
       this.bytes[this.length++] = (value % 128) | 128;
       value = Math.floor(value / 128);
@@ -23,12 +23,12 @@ export class ByteStreamWriter {
   putText(text: string): void {
     const utf8 = Buffer.from(text, 'utf8');
     this.put(utf8.length);
-    this.reserve(utf8.length);
+    this.#reserve(utf8.length);
     this.bytes.set(utf8, this.length);
     this.length += utf8.length;
   }
 
-  private reserve(extraBytes: number): void {
+  #reserve(extraBytes: number): void {
     if (this.length + extraBytes <= this.bytes.length) return;
     const grown = new Uint8Array(Math.max(this.length + extraBytes, this.bytes.length * 2));
     grown.set(this.bytes.subarray(0, this.length));
@@ -37,18 +37,18 @@ export class ByteStreamWriter {
 }
 
 export class ByteStreamReader {
-  private readonly bytes: Uint8Array;
-  private at = 0;
+  readonly #bytes: Uint8Array;
+  #at = 0;
 
   constructor(bytes: Uint8Array) {
-    this.bytes = bytes;
+    this.#bytes = bytes;
   }
 
   get(): number {
     let value = 0;
     let placeValue = 1;
     for (;;) {
-      const byte = this.bytes[this.at++];
+      const byte = this.#bytes[this.#at++];
       if (byte === undefined || placeValue > 2 ** 49)
         throw corruptGraphError('a stream ends too early');
       if (byte < 128) return value + byte * placeValue;
@@ -69,14 +69,14 @@ export class ByteStreamReader {
    * therefore cannot exceed the remaining bytes.
    */
   getCount(): number {
-    return this.getBelow(this.bytes.length - this.at + 1);
+    return this.getBelow(this.#bytes.length - this.#at + 1);
   }
 
   getText(): string {
     const length = this.getCount();
-    const from = this.at;
-    this.at += length;
-    return Buffer.from(this.bytes.subarray(from, this.at)).toString('utf8');
+    const from = this.#at;
+    this.#at += length;
+    return Buffer.from(this.#bytes.subarray(from, this.#at)).toString('utf8');
   }
 }
 

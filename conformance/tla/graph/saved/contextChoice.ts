@@ -77,13 +77,13 @@ export class StateSample {
   chooseColumns(outcomes: Int32Array): number[] {
     const chosen: number[] = [];
     let contextIds = new Int32Array(this.size);
-    let cost = this.cost(contextIds, outcomes);
+    let cost = this.#cost(contextIds, outcomes);
     const pairs = new PairInterner(this.size);
     while (chosen.length < columnsMax && cost > missBits) {
       let bestColumn = -1;
       let bestCost = cost - columnBits;
       for (let c = 0; c < this.columns.length; c++) {
-        const refinedCost = this.cost(pairs.combine(contextIds, this.columns[c]!), outcomes);
+        const refinedCost = this.#cost(pairs.combine(contextIds, this.columns[c]!), outcomes);
         if (refinedCost >= bestCost) continue;
         bestCost = refinedCost;
         bestColumn = c;
@@ -100,7 +100,7 @@ export class StateSample {
    * Estimates the cost in bits of predicting that each outcome equals the previous outcome in the
    * same context. `contextIds` gives the context of each sampled state.
    */
-  private cost(contextIds: Int32Array, outcomes: Int32Array): number {
+  #cost(contextIds: Int32Array, outcomes: Int32Array): number {
     const lastOutcome = new Int32Array(this.size).fill(-1);
     let bits = 0;
     for (let i = 0; i < this.size; i++) {
@@ -116,22 +116,25 @@ export class StateSample {
 
 /** Assigns dense IDs, all less than the sample size, to pairs of integers. */
 class PairInterner {
-  private readonly result: Int32Array<ArrayBuffer>;
-  private readonly slots: Int32Array;
-  private readonly pairFirsts: Int32Array;
-  private readonly pairSeconds: Int32Array;
+  readonly #result: Int32Array<ArrayBuffer>;
+  readonly #slots: Int32Array;
+  readonly #pairFirsts: Int32Array;
+  readonly #pairSeconds: Int32Array;
 
   constructor(size: number) {
-    this.result = new Int32Array(size);
-    this.pairFirsts = new Int32Array(size);
-    this.pairSeconds = new Int32Array(size);
+    this.#result = new Int32Array(size);
+    this.#pairFirsts = new Int32Array(size);
+    this.#pairSeconds = new Int32Array(size);
     let slots = 16;
     while (slots < size * 2) slots *= 2;
-    this.slots = new Int32Array(slots);
+    this.#slots = new Int32Array(slots);
   }
 
   combine(contextIds: Int32Array, column: Int32Array): Int32Array<ArrayBuffer> {
-    const { slots, pairFirsts, pairSeconds, result } = this;
+    const slots = this.#slots;
+    const pairFirsts = this.#pairFirsts;
+    const pairSeconds = this.#pairSeconds;
+    const result = this.#result;
     slots.fill(0);
     const mask = slots.length - 1;
     let count = 0;

@@ -10,7 +10,7 @@ export class RowIndex {
   /** The working row, which `intern` looks up and `load` fills. */
   readonly row: Int32Array;
   count = 0;
-  private slots: Int32Array = new Int32Array(2048);
+  #slots: Int32Array = new Int32Array(2048);
 
   constructor(width: number) {
     this.width = width;
@@ -24,22 +24,22 @@ export class RowIndex {
 
   /** Returns the index of `row`, and adds the row if it is new. */
   intern(): number {
-    const mask = this.slots.length - 1;
-    let slot = this.hash(this.row, 0) & mask;
-    for (; this.slots[slot] !== 0; slot = (slot + 1) & mask) {
-      const index = this.slots[slot]! - 1;
+    const mask = this.#slots.length - 1;
+    let slot = this.#hash(this.row, 0) & mask;
+    for (; this.#slots[slot] !== 0; slot = (slot + 1) & mask) {
+      const index = this.#slots[slot]! - 1;
       const start = index * this.width;
       let i = 0;
       while (i < this.width && this.rows.items[start + i] === this.row[i]) i++;
       if (i === this.width) return index;
     }
     for (let i = 0; i < this.width; i++) this.rows.push(this.row[i]!);
-    this.slots[slot] = ++this.count;
-    if (this.count * 2 > this.slots.length) this.rehash();
+    this.#slots[slot] = ++this.count;
+    if (this.count * 2 > this.#slots.length) this.#rehash();
     return this.count - 1;
   }
 
-  private hash(items: Int32Array, start: number): number {
+  #hash(items: Int32Array, start: number): number {
     let hash = 0;
     for (let i = start; i < start + this.width; i++) {
       hash = Math.imul(hash ^ items[i]!, 0x85ebca6b);
@@ -48,13 +48,13 @@ export class RowIndex {
     return hash;
   }
 
-  private rehash(): void {
-    this.slots = new Int32Array(this.slots.length * 2);
-    const mask = this.slots.length - 1;
+  #rehash(): void {
+    this.#slots = new Int32Array(this.#slots.length * 2);
+    const mask = this.#slots.length - 1;
     for (let index = 0; index < this.count; index++) {
-      let slot = this.hash(this.rows.items, index * this.width) & mask;
-      while (this.slots[slot] !== 0) slot = (slot + 1) & mask;
-      this.slots[slot] = index + 1;
+      let slot = this.#hash(this.rows.items, index * this.width) & mask;
+      while (this.#slots[slot] !== 0) slot = (slot + 1) & mask;
+      this.#slots[slot] = index + 1;
     }
   }
 }

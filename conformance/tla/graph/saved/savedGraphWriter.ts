@@ -34,34 +34,35 @@ export function writeStreams(graph: StateGraph, sampleSize: number): ByteStreamW
 }
 
 class SavedGraphWriter {
-  private readonly graph: StateGraph;
-  private readonly sampleSize: number;
-  private readonly streams = Array.from({ length: streamCount }, () => new ByteStreamWriter());
-  private readonly values: ValueWriter;
-  private readonly changes: ValueChanges;
-  private readonly order: CodingOrder;
+  readonly #graph: StateGraph;
+  readonly #sampleSize: number;
+  readonly #streams = Array.from({ length: streamCount }, () => new ByteStreamWriter());
+  readonly #values: ValueWriter;
+  readonly #changes: ValueChanges;
+  readonly #order: CodingOrder;
   /** The step number of each edge. A step is a list of (variable, change) pairs. */
-  private readonly steps: Int32Array;
-  private readonly stepChanges: number[][] = [];
+  readonly #steps: Int32Array;
+  readonly #stepChanges: number[][] = [];
   /**
    * Maps each step that has been written to the number that the reader gives it. `labelSteps` maps
    * that number, for each label, to a smaller number that is local to the label.
    */
-  private readonly writtenSteps = new Map<number, number>();
-  private readonly labelSteps: Map<number, number>[];
+  readonly #writtenSteps = new Map<number, number>();
+  readonly #labelSteps: Map<number, number>[];
 
   constructor(graph: StateGraph, sampleSize: number) {
-    this.graph = graph;
-    this.sampleSize = sampleSize;
-    this.values = new ValueWriter(graph.values, this.streams[valueStream]!);
-    this.changes = new ValueChanges(graph.values);
-    this.order = codingOrder(graph, rankLabels(graph));
-    this.steps = this.internSteps();
-    this.labelSteps = graph.labels.map(() => new Map<number, number>());
+    this.#graph = graph;
+    this.#sampleSize = sampleSize;
+    this.#values = new ValueWriter(graph.values, this.#streams[valueStream]!);
+    this.#changes = new ValueChanges(graph.values);
+    this.#order = codingOrder(graph, rankLabels(graph));
+    this.#steps = this.#internSteps();
+    this.#labelSteps = graph.labels.map(() => new Map<number, number>());
   }
 
   write(): ByteStreamWriter[] {
-    const { graph, order } = this;
+    const graph = this.#graph;
+    const order = this.#order;
     if (order.nodes.length !== graph.nodeCount) {
       throw new GraphError(
         'unreachable',
@@ -69,17 +70,17 @@ class SavedGraphWriter {
         'record whole graphs, as TLC explored them',
       );
     }
-    this.writeLabels();
-    const plan = this.choosePlan();
-    writePlan(plan, this.streams[headStream]!, (id) => this.values.put(id));
-    this.writeInitial();
-    this.writeSteps(plan);
-    this.writeOrder();
-    return this.streams;
+    this.#writeLabels();
+    const plan = this.#choosePlan();
+    writePlan(plan, this.#streams[headStream]!, (id) => this.#values.put(id));
+    this.#writeInitial();
+    this.#writeSteps(plan);
+    this.#writeOrder();
+    return this.#streams;
   }
 
-  private internSteps(): Int32Array {
-    const { graph } = this;
+  #internSteps(): Int32Array {
+    const graph = this.#graph;
     const width = graph.variables.length;
     const numbers = new Map<string, number>();
     const steps = new Int32Array(graph.edgeCount);
@@ -90,13 +91,13 @@ class SavedGraphWriter {
         for (let v = 0; v < width; v++) {
           const from = graph.states[node * width + v]!;
           const to = graph.states[target + v]!;
-          if (from !== to) changePairs.push(v, this.changes.diff(from, to));
+          if (from !== to) changePairs.push(v, this.#changes.diff(from, to));
         }
         const key = changePairs.join();
         let number = numbers.get(key);
         if (number === undefined) {
-          number = this.stepChanges.length;
-          this.stepChanges.push(changePairs);
+          number = this.#stepChanges.length;
+          this.#stepChanges.push(changePairs);
           numbers.set(key, number);
         }
         steps[e] = number;
@@ -105,43 +106,44 @@ class SavedGraphWriter {
     return steps;
   }
 
-  private writeLabels(): void {
-    const { graph } = this;
-    const header = this.streams[headStream]!;
+  #writeLabels(): void {
+    const graph = this.#graph;
+    const header = this.#streams[headStream]!;
     header.put(graph.variables.length);
     for (const variable of graph.variables) header.putText(variable);
     header.put(graph.labels.length);
     for (const { action, args } of graph.labels) {
       header.putText(action);
       header.put(args.length);
-      for (const argument of args) this.values.put(graph.values.intern(argument));
+      for (const argument of args) this.#values.put(graph.values.intern(argument));
     }
   }
 
-  private writeInitial(): void {
-    const { graph } = this;
+  #writeInitial(): void {
+    const graph = this.#graph;
     const width = graph.variables.length;
-    this.streams[headStream]!.put(graph.initial.length);
+    this.#streams[headStream]!.put(graph.initial.length);
     for (const node of graph.initial) {
-      for (let v = 0; v < width; v++) this.values.put(graph.states[node * width + v]!);
+      for (let v = 0; v < width; v++) this.#values.put(graph.states[node * width + v]!);
     }
   }
 
-  private choosePlan(): StepPlan {
-    const { graph, order } = this;
+  #choosePlan(): StepPlan {
+    const graph = this.#graph;
+    const order = this.#order;
     const columns = candidateColumns(graph);
     const nonLeafNodes = order.nodes.filter((n) => graph.edgeOffset[n] !== graph.edgeOffset[n + 1]);
-    const nodeSample = middleSlice(order.nodes, this.sampleSize);
+    const nodeSample = middleSlice(order.nodes, this.#sampleSize);
     const leafFlags = Int32Array.from(nodeSample, (n) =>
       graph.edgeOffset[n] === graph.edgeOffset[n + 1] ? 1 : 0,
     );
-    const nodes = middleSlice(nonLeafNodes, this.sampleSize);
+    const nodes = middleSlice(nonLeafNodes, this.#sampleSize);
     const countSample = new StateSample(graph, columns, nodes);
     const labels = order.labelsByRank.map((label, rank): LabelPlan => {
-      const outcomes = Int32Array.from(nodes, (node) => this.countEdgesWithRank(node, rank));
-      const edges = middleSlice(order.edgesByRank[rank]!, this.sampleSize);
+      const outcomes = Int32Array.from(nodes, (node) => this.#countEdgesWithRank(node, rank));
+      const edges = middleSlice(order.edgesByRank[rank]!, this.#sampleSize);
       const sources = edges.map((edge) => order.sources[edge]!);
-      const steps = Int32Array.from(edges, (edge) => this.steps[edge]!);
+      const steps = Int32Array.from(edges, (edge) => this.#steps[edge]!);
       const step = isConstant(steps)
         ? []
         : new StateSample(graph, columns, sources).chooseColumns(steps);
@@ -157,23 +159,24 @@ class SavedGraphWriter {
     return compactPlan(columns, leaf, labels);
   }
 
-  private countEdgesWithRank(node: number, rank: number): number {
-    const { edgeOffset } = this.graph;
-    return this.order.rankAt
+  #countEdgesWithRank(node: number, rank: number): number {
+    const { edgeOffset } = this.#graph;
+    return this.#order.rankAt
       .subarray(edgeOffset[node], edgeOffset[node + 1])
       .filter((r) => r === rank).length;
   }
 
-  private writeSteps(plan: StepPlan): void {
-    const { graph, order } = this;
+  #writeSteps(plan: StepPlan): void {
+    const graph = this.#graph;
+    const order = this.#order;
     const predictions = new Predictions(graph.values, plan, graph.edgeCount);
-    const countWriter = new OutcomeWriter(this.streams, firstCountStream);
-    const stepWriter = new OutcomeWriter(this.streams, firstStepStream);
+    const countWriter = new OutcomeWriter(this.#streams, firstCountStream);
+    const stepWriter = new OutcomeWriter(this.#streams, firstStepStream);
     for (const node of order.nodes) {
       predictions.columns.load(graph.states, node * graph.variables.length);
       const leaf = graph.edgeOffset[node] === graph.edgeOffset[node + 1] ? 1 : 0;
-      this.putCount(countWriter, predictions, predictions.leafHash(), leaf, 0);
-      if (leaf === 0) this.writeNode(node, predictions, countWriter, stepWriter);
+      this.#putCount(countWriter, predictions, predictions.leafHash(), leaf, 0);
+      if (leaf === 0) this.#writeNode(node, predictions, countWriter, stepWriter);
     }
     countWriter.end();
     stepWriter.end();
@@ -183,15 +186,15 @@ class SavedGraphWriter {
    * Writes the edges of a node. It walks the parent node's edges in parallel, and uses them as the
    * prediction in contexts that have not been seen before.
    */
-  private writeNode(
+  #writeNode(
     node: number,
     predictions: Predictions,
     countWriter: OutcomeWriter,
     stepWriter: OutcomeWriter,
   ): void {
-    const { edgeOffset } = this.graph;
-    const { sortedEdges, rankAt, labelsByRank: ranks } = this.order;
-    const parent = this.order.parents[node]!;
+    const { edgeOffset } = this.#graph;
+    const { sortedEdges, rankAt, labelsByRank: ranks } = this.#order;
+    const parent = this.#order.parents[node]!;
     const end = edgeOffset[node + 1]!;
     const parentEnd = parent < 0 ? 0 : edgeOffset[parent + 1]!;
     let at = edgeOffset[node]!;
@@ -201,7 +204,7 @@ class SavedGraphWriter {
       const parentFrom = parentAt;
       while (at < end && rankAt[at] === rank) at++;
       while (parentAt < parentEnd && rankAt[parentAt] === rank) parentAt++;
-      this.putCount(
+      this.#putCount(
         countWriter,
         predictions,
         predictions.countHash(rank),
@@ -211,13 +214,13 @@ class SavedGraphWriter {
       for (let i = from; i < at; i++) {
         const parentPosition = parentFrom + i - from;
         const parentGuess =
-          parentPosition < parentAt ? this.steps[sortedEdges[parentPosition]!]! : -1;
+          parentPosition < parentAt ? this.#steps[sortedEdges[parentPosition]!]! : -1;
         const contextHash = predictions.stepHash(rank, i - from);
-        this.putStep(
+        this.#putStep(
           stepWriter,
           predictions,
           contextHash,
-          this.steps[sortedEdges[i]!]!,
+          this.#steps[sortedEdges[i]!]!,
           parentGuess,
           ranks[rank]!,
         );
@@ -225,7 +228,7 @@ class SavedGraphWriter {
     }
   }
 
-  private putCount(
+  #putCount(
     writer: OutcomeWriter,
     predictions: Predictions,
     contextHash: number,
@@ -238,7 +241,7 @@ class SavedGraphWriter {
       writer.missStream(lastInContext >= 0).put(count);
   }
 
-  private putStep(
+  #putStep(
     writer: OutcomeWriter,
     predictions: Predictions,
     contextHash: number,
@@ -249,16 +252,16 @@ class SavedGraphWriter {
     const lastInContext = predictions.lastOutcomes.get(contextHash);
     // The reader numbers steps in the order in which it sees them, so predictions use its numbers.
     // A step that is not yet written gets -2, which matches no prediction.
-    const readerNumber = this.writtenSteps.get(step) ?? -2;
-    const parentGuessNumber = parentGuess < 0 ? -1 : this.writtenSteps.get(parentGuess)!;
+    const readerNumber = this.#writtenSteps.get(step) ?? -2;
+    const parentGuessNumber = parentGuess < 0 ? -1 : this.#writtenSteps.get(parentGuess)!;
     const isPredicted = writer.writePrediction(
       lastInContext < 0 ? parentGuessNumber : lastInContext,
       readerNumber,
     );
     const number = isPredicted
       ? readerNumber
-      : this.putStepNumber(writer.missStream(lastInContext >= 0), step, label);
-    if (isPredicted) this.addLabelStep(label, number);
+      : this.#putStepNumber(writer.missStream(lastInContext >= 0), step, label);
+    if (isPredicted) this.#addLabelStep(label, number);
     if (lastInContext !== number) predictions.lastOutcomes.set(contextHash, number);
   }
 
@@ -267,38 +270,40 @@ class SavedGraphWriter {
    * writes 0 and then the step's global number plus 1, or, if the step is new, another 0 and its
    * definition.
    */
-  private putStepNumber(stream: ByteStreamWriter, step: number, label: number): number {
-    let number = this.writtenSteps.get(step);
-    const labelLocalNumber = number === undefined ? undefined : this.labelSteps[label]!.get(number);
+  #putStepNumber(stream: ByteStreamWriter, step: number, label: number): number {
+    let number = this.#writtenSteps.get(step);
+    const labelLocalNumber =
+      number === undefined ? undefined : this.#labelSteps[label]!.get(number);
     stream.put(labelLocalNumber === undefined ? 0 : labelLocalNumber + 1);
     if (labelLocalNumber !== undefined) return number!;
     stream.put(number === undefined ? 0 : number + 1);
     if (number === undefined) {
-      number = this.writtenSteps.size;
-      this.writtenSteps.set(step, number);
-      const changes = this.streams[changeStream]!;
-      const changePairs = this.stepChanges[step]!;
+      number = this.#writtenSteps.size;
+      this.#writtenSteps.set(step, number);
+      const changes = this.#streams[changeStream]!;
+      const changePairs = this.#stepChanges[step]!;
       changes.put(changePairs.length / 2);
       for (let i = 0; i < changePairs.length; i += 2) {
         changes.put(changePairs[i]!);
-        this.changes.write(changePairs[i + 1]!, changes, this.values);
+        this.#changes.write(changePairs[i + 1]!, changes, this.#values);
       }
     }
-    this.addLabelStep(label, number);
+    this.#addLabelStep(label, number);
     return number;
   }
 
-  private addLabelStep(label: number, number: number): void {
-    const localNumbers = this.labelSteps[label]!;
+  #addLabelStep(label: number, number: number): void {
+    const localNumbers = this.#labelSteps[label]!;
     if (!localNumbers.has(number)) localNumbers.set(number, localNumbers.size);
   }
 
   /**
    * Writes the graph's node numbering and edge order wherever they differ from the coding order.
    */
-  private writeOrder(): void {
-    const { graph, order } = this;
-    const stream = this.streams[orderStream]!;
+  #writeOrder(): void {
+    const graph = this.#graph;
+    const order = this.#order;
+    const stream = this.#streams[orderStream]!;
     const isIdentityOrder = order.nodes.every((node, i) => node === i);
     stream.put(isIdentityOrder ? 0 : 1);
     if (!isIdentityOrder) for (const node of order.nodes) stream.put(node);

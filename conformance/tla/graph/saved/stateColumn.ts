@@ -42,45 +42,45 @@ export function lookUpField(values: ValueTable, id: number, key: number): number
 export class StateColumns {
   /** One number per column of the most recently loaded state. Equal values have equal numbers. */
   readonly current: Int32Array;
-  private readonly values: ValueTable;
-  private readonly columns: readonly StateColumn[];
-  private readonly numberById = new Int32List();
-  private readonly fieldNumberCache: Map<number, number>[];
-  private count = 0;
+  readonly #values: ValueTable;
+  readonly #columns: readonly StateColumn[];
+  readonly #numberById = new Int32List();
+  readonly #fieldNumberCache: Map<number, number>[];
+  #count = 0;
 
   constructor(values: ValueTable, columns: readonly StateColumn[]) {
-    this.values = values;
-    this.columns = columns;
+    this.#values = values;
+    this.#columns = columns;
     this.current = new Int32Array(columns.length);
-    this.fieldNumberCache = columns.map(() => new Map<number, number>());
+    this.#fieldNumberCache = columns.map(() => new Map<number, number>());
   }
 
   load(states: Int32Array, start: number): void {
-    for (let c = 0; c < this.columns.length; c++) {
-      const { variable, key } = this.columns[c]!;
+    for (let c = 0; c < this.#columns.length; c++) {
+      const { variable, key } = this.#columns[c]!;
       const id = states[start + variable]!;
-      this.current[c] = key < 0 ? this.valueNumber(id) : this.fieldNumber(c, id, key);
+      this.current[c] = key < 0 ? this.#valueNumber(id) : this.#fieldNumber(c, id, key);
     }
   }
 
-  private fieldNumber(c: number, id: number, key: number): number {
-    let number = this.fieldNumberCache[c]!.get(id);
+  #fieldNumber(c: number, id: number, key: number): number {
+    let number = this.#fieldNumberCache[c]!.get(id);
     if (number === undefined) {
-      const fieldValue = lookUpField(this.values, id, key);
-      number = fieldValue < 0 ? 0 : this.valueNumber(fieldValue);
-      this.fieldNumberCache[c]!.set(id, number);
+      const fieldValue = lookUpField(this.#values, id, key);
+      number = fieldValue < 0 ? 0 : this.#valueNumber(fieldValue);
+      this.#fieldNumberCache[c]!.set(id, number);
     }
     return number;
   }
 
-  private valueNumber(id: number): number {
-    const { numberById } = this;
+  #valueNumber(id: number): number {
+    const numberById = this.#numberById;
     if (id >= numberById.length) {
       numberById.reserve(id + 1 - numberById.length);
       numberById.items.fill(0, numberById.length, id + 1);
       numberById.length = id + 1;
     }
-    if (numberById.items[id] === 0) numberById.items[id] = ++this.count;
+    if (numberById.items[id] === 0) numberById.items[id] = ++this.#count;
     return numberById.items[id]!;
   }
 
@@ -100,25 +100,25 @@ export class StateColumns {
  * Contexts that share a slot evict each other, and the stored hash tells them apart.
  */
 export class OutcomeCache {
-  private readonly hashes: Int32Array;
-  private readonly values: Int32Array;
-  private readonly mask: number;
+  readonly #hashes: Int32Array;
+  readonly #values: Int32Array;
+  readonly #mask: number;
 
   constructor(bits: number) {
-    this.hashes = new Int32Array(2 ** bits);
-    this.values = new Int32Array(2 ** bits).fill(-1);
-    this.mask = 2 ** bits - 1;
+    this.#hashes = new Int32Array(2 ** bits);
+    this.#values = new Int32Array(2 ** bits).fill(-1);
+    this.#mask = 2 ** bits - 1;
   }
 
   /** Returns the last outcome, or -1 if the context is not in the cache. */
   get(hash: number): number {
-    const slot = hash & this.mask;
-    return this.hashes[slot] === hash ? this.values[slot]! : -1;
+    const slot = hash & this.#mask;
+    return this.#hashes[slot] === hash ? this.#values[slot]! : -1;
   }
 
   set(hash: number, value: number): void {
-    const slot = hash & this.mask;
-    this.hashes[slot] = hash;
-    this.values[slot] = value;
+    const slot = hash & this.#mask;
+    this.#hashes[slot] = hash;
+    this.#values[slot] = value;
   }
 }

@@ -47,25 +47,25 @@ const slotBitsMax = 21;
 export class Predictions {
   readonly columns: StateColumns;
   readonly lastOutcomes: OutcomeCache;
-  private readonly plan: StepPlan;
+  readonly #plan: StepPlan;
 
   constructor(values: ValueTable, plan: StepPlan, edgeCount: number) {
-    this.plan = plan;
+    this.#plan = plan;
     const bits = 2 + Math.ceil(Math.log2(edgeCount + 1));
     this.lastOutcomes = new OutcomeCache(Math.min(slotBitsMax, Math.max(slotBitsMin, bits)));
     this.columns = new StateColumns(values, plan.columns);
   }
 
   leafHash(): number {
-    return this.columns.hash(this.plan.leaf, 0);
+    return this.columns.hash(this.#plan.leaf, 0);
   }
 
   countHash(rank: number): number {
-    return this.columns.hash(this.plan.labels[rank]!.count, 1 + 2 * rank);
+    return this.columns.hash(this.#plan.labels[rank]!.count, 1 + 2 * rank);
   }
 
   stepHash(rank: number, ordinal: number): number {
-    const hash = this.columns.hash(this.plan.labels[rank]!.step, 2 + 2 * rank);
+    const hash = this.columns.hash(this.#plan.labels[rank]!.step, 2 + 2 * rank);
     return ordinal === 0 ? hash : Math.imul(hash ^ ordinal, 0xc2b2ae35);
   }
 }
@@ -75,15 +75,15 @@ export class Predictions {
  * mispredicted outcomes in known contexts, and those in new contexts.
  */
 export class OutcomeWriter {
-  private readonly runLengths: ByteStreamWriter;
-  private readonly knownContextMisses: ByteStreamWriter;
-  private readonly newContextMisses: ByteStreamWriter;
-  private runLength = 0;
+  readonly #runLengths: ByteStreamWriter;
+  readonly #knownContextMisses: ByteStreamWriter;
+  readonly #newContextMisses: ByteStreamWriter;
+  #runLength = 0;
 
   constructor(streams: readonly ByteStreamWriter[], firstStream: number) {
-    this.runLengths = streams[firstStream]!;
-    this.knownContextMisses = streams[firstStream + 1]!;
-    this.newContextMisses = streams[firstStream + 2]!;
+    this.#runLengths = streams[firstStream]!;
+    this.#knownContextMisses = streams[firstStream + 1]!;
+    this.#newContextMisses = streams[firstStream + 2]!;
   }
 
   /**
@@ -92,47 +92,47 @@ export class OutcomeWriter {
    */
   writePrediction(predicted: number, outcome: number): boolean {
     if (predicted === outcome) {
-      this.runLength++;
+      this.#runLength++;
       return true;
     }
-    this.runLengths.put(this.runLength);
-    this.runLength = 0;
+    this.#runLengths.put(this.#runLength);
+    this.#runLength = 0;
     return false;
   }
 
   missStream(isKnownContext: boolean): ByteStreamWriter {
-    return isKnownContext ? this.knownContextMisses : this.newContextMisses;
+    return isKnownContext ? this.#knownContextMisses : this.#newContextMisses;
   }
 
   end(): void {
-    this.runLengths.put(this.runLength);
+    this.#runLengths.put(this.#runLength);
   }
 }
 
 export class OutcomeReader {
-  private readonly runLengths: ByteStreamReader;
-  private readonly knownContextMisses: ByteStreamReader;
-  private readonly newContextMisses: ByteStreamReader;
-  private runLength: number;
+  readonly #runLengths: ByteStreamReader;
+  readonly #knownContextMisses: ByteStreamReader;
+  readonly #newContextMisses: ByteStreamReader;
+  #runLength: number;
 
   constructor(streams: readonly ByteStreamReader[], firstStream: number) {
-    this.runLengths = streams[firstStream]!;
-    this.knownContextMisses = streams[firstStream + 1]!;
-    this.newContextMisses = streams[firstStream + 2]!;
-    this.runLength = this.runLengths.get();
+    this.#runLengths = streams[firstStream]!;
+    this.#knownContextMisses = streams[firstStream + 1]!;
+    this.#newContextMisses = streams[firstStream + 2]!;
+    this.#runLength = this.#runLengths.get();
   }
 
   readIsPredicted(): boolean {
-    if (this.runLength > 0) {
-      this.runLength--;
+    if (this.#runLength > 0) {
+      this.#runLength--;
       return true;
     }
-    this.runLength = this.runLengths.get();
+    this.#runLength = this.#runLengths.get();
     return false;
   }
 
   missStream(isKnownContext: boolean): ByteStreamReader {
-    return isKnownContext ? this.knownContextMisses : this.newContextMisses;
+    return isKnownContext ? this.#knownContextMisses : this.#newContextMisses;
   }
 }
 

@@ -24,24 +24,24 @@ const PARTS = 3;
 const KEYS = 4;
 
 export class ValueChanges {
-  private readonly values: ValueTable;
-  private readonly kinds: number[] = [];
-  private readonly operands: (readonly number[])[] = [];
-  private readonly idsByKey = new Map<string, number>();
-  private readonly diffCache = new Map<number, number>();
-  private readonly applyCache = new Map<number, number>();
+  readonly #values: ValueTable;
+  readonly #kinds: number[] = [];
+  readonly #operands: (readonly number[])[] = [];
+  readonly #idsByKey = new Map<string, number>();
+  readonly #diffCache = new Map<number, number>();
+  readonly #applyCache = new Map<number, number>();
 
   constructor(values: ValueTable) {
-    this.values = values;
+    this.#values = values;
   }
 
   /** Returns the ID of the change that turns the value `from` into the value `to`. */
   diff(from: number, to: number): number {
     const key = from * 2 ** 26 + to;
-    let change = this.diffCache.get(key);
+    let change = this.#diffCache.get(key);
     if (change === undefined) {
-      change = this.computeDiff(from, to);
-      this.diffCache.set(key, change);
+      change = this.#computeDiff(from, to);
+      this.#diffCache.set(key, change);
     }
     return change;
   }
@@ -49,22 +49,22 @@ export class ValueChanges {
   /** Applies `change` to the value `from`, and returns the ID of the result. */
   apply(from: number, change: number): number {
     const key = from * 2 ** 26 + change;
-    let to = this.applyCache.get(key);
+    let to = this.#applyCache.get(key);
     if (to === undefined) {
-      to = this.computeApply(from, change);
-      this.applyCache.set(key, to);
+      to = this.#computeApply(from, change);
+      this.#applyCache.set(key, to);
     }
     return to;
   }
 
-  private intern(kind: number, operands: readonly number[]): number {
+  #intern(kind: number, operands: readonly number[]): number {
     const key = `${kind}:${operands.join()}`;
-    let changeId = this.idsByKey.get(key);
+    let changeId = this.#idsByKey.get(key);
     if (changeId === undefined) {
-      changeId = this.kinds.length;
-      this.kinds.push(kind);
-      this.operands.push(operands);
-      this.idsByKey.set(key, changeId);
+      changeId = this.#kinds.length;
+      this.#kinds.push(kind);
+      this.#operands.push(operands);
+      this.#idsByKey.set(key, changeId);
     }
     return changeId;
   }
@@ -72,35 +72,35 @@ export class ValueChanges {
   /**
    * Returns the value IDs of a composite value's members. A function's keys and values alternate.
    */
-  private partsOf(id: number): Int32Array {
-    const { starts, counts, parts } = this.values.store;
+  #partsOf(id: number): Int32Array {
+    const { starts, counts, parts } = this.#values.store;
     const start = starts.items[id]!;
     return parts.items.subarray(start, start + counts.items[id]!);
   }
 
-  private computeDiff(from: number, to: number): number {
-    const { store } = this.values;
+  #computeDiff(from: number, to: number): number {
+    const { store } = this.#values;
     const kind = store.kinds[from]!;
     const replaceOperands = [to];
-    if (kind < SEQUENCE || kind !== store.kinds[to]) return this.intern(REPLACE, replaceOperands);
-    const before = this.partsOf(from);
-    const after = this.partsOf(to);
-    if (kind === SET) return this.diffSets(before, after, replaceOperands);
+    if (kind < SEQUENCE || kind !== store.kinds[to]) return this.#intern(REPLACE, replaceOperands);
+    const before = this.#partsOf(from);
+    const after = this.#partsOf(to);
+    if (kind === SET) return this.#diffSets(before, after, replaceOperands);
     if (kind === SEQUENCE && after.length === before.length + 1 && startsWith(after, before)) {
-      return this.intern(APPEND, [after[before.length]!]);
+      return this.#intern(APPEND, [after[before.length]!]);
     }
     if (before.length !== after.length || before.length === 0)
-      return this.intern(REPLACE, replaceOperands);
+      return this.#intern(REPLACE, replaceOperands);
     // Records with different `extras` have different field names.
     if (kind === RECORD && store.extras.items[from] !== store.extras.items[to]) {
-      return this.intern(REPLACE, replaceOperands);
+      return this.#intern(REPLACE, replaceOperands);
     }
     return kind === FUNCTION
-      ? this.diffByKey(before, after, replaceOperands)
-      : this.diffByPosition(before, after, replaceOperands);
+      ? this.#diffByKey(before, after, replaceOperands)
+      : this.#diffByPosition(before, after, replaceOperands);
   }
 
-  private diffByPosition(
+  #diffByPosition(
     before: Int32Array,
     after: Int32Array,
     replaceOperands: readonly number[],
@@ -111,32 +111,24 @@ export class ValueChanges {
       operands.push(i, this.diff(before[i]!, after[i]!));
     }
     if (operands.length === 2 * before.length && before.length > 1)
-      return this.intern(REPLACE, replaceOperands);
-    return this.intern(PARTS, operands);
+      return this.#intern(REPLACE, replaceOperands);
+    return this.#intern(PARTS, operands);
   }
 
-  private diffByKey(
-    before: Int32Array,
-    after: Int32Array,
-    replaceOperands: readonly number[],
-  ): number {
+  #diffByKey(before: Int32Array, after: Int32Array, replaceOperands: readonly number[]): number {
     const operands: number[] = [];
     for (let i = 0; i < before.length; i += 2) {
-      if (before[i] !== after[i]) return this.intern(REPLACE, replaceOperands);
+      if (before[i] !== after[i]) return this.#intern(REPLACE, replaceOperands);
       if (before[i + 1] === after[i + 1]) continue;
       operands.push(before[i]!, this.diff(before[i + 1]!, after[i + 1]!));
     }
     if (operands.length === before.length && before.length > 2)
-      return this.intern(REPLACE, replaceOperands);
-    return this.intern(KEYS, operands);
+      return this.#intern(REPLACE, replaceOperands);
+    return this.#intern(KEYS, operands);
   }
 
   /** Diffs two sets. Both must be sorted by value ID. */
-  private diffSets(
-    before: Int32Array,
-    after: Int32Array,
-    replaceOperands: readonly number[],
-  ): number {
+  #diffSets(before: Int32Array, after: Int32Array, replaceOperands: readonly number[]): number {
     const added: number[] = [];
     const removed: number[] = [];
     let i = 0;
@@ -150,16 +142,16 @@ export class ValueChanges {
       } else added.push(after[j++]!);
     }
     if (added.length + removed.length > after.length + 1)
-      return this.intern(REPLACE, replaceOperands);
-    return this.intern(ELEMENTS, [...added, -1, ...removed]);
+      return this.#intern(REPLACE, replaceOperands);
+    return this.#intern(ELEMENTS, [...added, -1, ...removed]);
   }
 
-  private computeApply(from: number, change: number): number {
-    const { store } = this.values;
-    const kind = this.kinds[change]!;
-    const operands = this.operands[change]!;
+  #computeApply(from: number, change: number): number {
+    const { store } = this.#values;
+    const kind = this.#kinds[change]!;
+    const operands = this.#operands[change]!;
     if (kind === REPLACE) return operands[0]!;
-    const before = Array.from(this.partsOf(from));
+    const before = Array.from(this.#partsOf(from));
     const fromKind = store.kinds[from]!;
     const base = store.stackTop;
     if (kind === ELEMENTS && fromKind === SET) {
@@ -190,8 +182,8 @@ export class ValueChanges {
 
   /** Writes a change, including its nested changes. */
   write(change: number, stream: ByteStreamWriter, values: ValueWriter): void {
-    const kind = this.kinds[change]!;
-    const operands = this.operands[change]!;
+    const kind = this.#kinds[change]!;
+    const operands = this.#operands[change]!;
     stream.put(kind);
     if (kind === REPLACE || kind === APPEND) values.put(operands[0]!);
     else if (kind === ELEMENTS) {
@@ -212,7 +204,7 @@ export class ValueChanges {
   read(stream: ByteStreamReader, values: ValueReader, depth = 0): number {
     if (depth > depthMax) throw corruptGraphError('a change is nested too deep');
     const kind = stream.getBelow(KEYS + 1);
-    if (kind === REPLACE || kind === APPEND) return this.intern(kind, [values.get()]);
+    if (kind === REPLACE || kind === APPEND) return this.#intern(kind, [values.get()]);
     const operands = new Int32List(8);
     if (kind === ELEMENTS) {
       const addedCount = stream.get();
@@ -227,7 +219,7 @@ export class ValueChanges {
         operands.push(this.read(stream, values, depth + 1));
       }
     }
-    return this.intern(kind, Array.from(operands.toArray()));
+    return this.#intern(kind, Array.from(operands.toArray()));
   }
 }
 

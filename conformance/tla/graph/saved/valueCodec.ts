@@ -23,13 +23,13 @@ import { corruptGraphError, type ByteStreamWriter, type ByteStreamReader } from 
 const bigIntKind = 8;
 
 export class ValueWriter {
-  private readonly values: ValueTable;
-  private readonly stream: ByteStreamWriter;
-  private readonly backReferences = new Map<number, number>();
+  readonly #values: ValueTable;
+  readonly #stream: ByteStreamWriter;
+  readonly #backReferences = new Map<number, number>();
 
   constructor(values: ValueTable, stream: ByteStreamWriter) {
-    this.values = values;
-    this.stream = stream;
+    this.#values = values;
+    this.#stream = stream;
   }
 
   /**
@@ -37,43 +37,43 @@ export class ValueWriter {
    * 1.
    */
   put(id: number): void {
-    const backReference = this.backReferences.get(id);
+    const backReference = this.#backReferences.get(id);
     if (backReference !== undefined) {
-      this.stream.put(backReference + 1);
+      this.#stream.put(backReference + 1);
       return;
     }
-    this.stream.put(0);
-    const { store } = this.values;
+    this.#stream.put(0);
+    const { store } = this.#values;
     const kind = store.kinds[id]!;
     const jsValue = store.forms[id];
     if (kind === INTEGER && typeof jsValue === 'bigint') {
-      this.stream.put(bigIntKind);
-      this.stream.putText(String(jsValue));
+      this.#stream.put(bigIntKind);
+      this.#stream.putText(String(jsValue));
     } else {
-      this.stream.put(kind);
-      if (kind === BOOLEAN) this.stream.put(id === store.trueId ? 1 : 0);
-      else if (kind === INTEGER) this.putInteger(jsValue as number);
-      else if (kind === STRING) this.stream.putText(jsValue as string);
-      else if (kind === MODEL) this.stream.putText((jsValue as ModelValue).name);
-      else this.putParts(id, kind);
+      this.#stream.put(kind);
+      if (kind === BOOLEAN) this.#stream.put(id === store.trueId ? 1 : 0);
+      else if (kind === INTEGER) this.#putInteger(jsValue as number);
+      else if (kind === STRING) this.#stream.putText(jsValue as string);
+      else if (kind === MODEL) this.#stream.putText((jsValue as ModelValue).name);
+      else this.#putParts(id, kind);
     }
-    this.backReferences.set(id, this.backReferences.size);
+    this.#backReferences.set(id, this.#backReferences.size);
   }
 
   /**
    * Writes the sign and the magnitude separately, because zigzag encoding would double the largest
    * safe integers beyond the safe range.
    */
-  private putInteger(value: number): void {
-    this.stream.put(value < 0 ? 1 : 0);
-    this.stream.put(Math.abs(value));
+  #putInteger(value: number): void {
+    this.#stream.put(value < 0 ? 1 : 0);
+    this.#stream.put(Math.abs(value));
   }
 
-  private putParts(id: number, kind: number): void {
-    const { store } = this.values;
+  #putParts(id: number, kind: number): void {
+    const { store } = this.#values;
     const count = store.counts.items[id]!;
     const start = store.starts.items[id]!;
-    this.stream.put(count);
+    this.#stream.put(count);
     if (kind === RECORD) {
       // For a record, `extras` holds the ID of its shape, which lists the field names.
       for (const name of store.shapes.shapes[store.extras.items[id]!]!.names) {
@@ -85,42 +85,42 @@ export class ValueWriter {
 }
 
 export class ValueReader {
-  private readonly values: ValueTable;
-  private readonly stream: ByteStreamReader;
-  private readonly ids = new Int32List();
+  readonly #values: ValueTable;
+  readonly #stream: ByteStreamReader;
+  readonly #ids = new Int32List();
 
   constructor(values: ValueTable, stream: ByteStreamReader) {
-    this.values = values;
-    this.stream = stream;
+    this.#values = values;
+    this.#stream = stream;
   }
 
   get(depth = 0): number {
-    const reference = this.stream.getBelow(this.ids.length + 1);
-    if (reference > 0) return this.ids.items[reference - 1]!;
+    const reference = this.#stream.getBelow(this.#ids.length + 1);
+    if (reference > 0) return this.#ids.items[reference - 1]!;
     if (depth > depthMax) throw corruptGraphError('a value is nested too deep');
-    const id = this.readDefinition(depth);
-    this.ids.push(id);
+    const id = this.#readDefinition(depth);
+    this.#ids.push(id);
     return id;
   }
 
-  private readDefinition(depth: number): number {
-    const { store } = this.values;
-    const kind = this.stream.get();
-    if (kind === BOOLEAN) return this.stream.get() === 1 ? store.trueId : store.falseId;
+  #readDefinition(depth: number): number {
+    const { store } = this.#values;
+    const kind = this.#stream.get();
+    if (kind === BOOLEAN) return this.#stream.get() === 1 ? store.trueId : store.falseId;
     if (kind === INTEGER) {
-      const isNegative = this.stream.get() === 1;
-      const magnitude = this.stream.get();
+      const isNegative = this.#stream.get() === 1;
+      const magnitude = this.#stream.get();
       return store.integer(isNegative ? 0 - magnitude : magnitude);
     }
-    if (kind === bigIntKind) return this.values.intern(BigInt(this.stream.getText()));
-    if (kind === STRING) return store.string(this.stream.getText());
-    if (kind === MODEL) return store.model(modelValue(this.stream.getText()));
-    return this.readComposite(kind, depth);
+    if (kind === bigIntKind) return this.#values.intern(BigInt(this.#stream.getText()));
+    if (kind === STRING) return store.string(this.#stream.getText());
+    if (kind === MODEL) return store.model(modelValue(this.#stream.getText()));
+    return this.#readComposite(kind, depth);
   }
 
-  private readComposite(kind: number, depth: number): number {
-    const { store } = this.values;
-    const count = this.stream.get();
+  #readComposite(kind: number, depth: number): number {
+    const { store } = this.#values;
+    const count = this.#stream.get();
     let shape = store.shapes.root;
     if (kind === RECORD) {
       for (let i = 0; i < count; i++) {

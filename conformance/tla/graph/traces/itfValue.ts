@@ -57,40 +57,40 @@ const infiniteSets = ['Int', 'Nat', 'STRING'];
 export class ItfValueWriter {
   /** The model values that are written as strings. */
   readonly modelValues: readonly string[];
-  private readonly store: ValueStore;
-  private readonly integerForm: IntegerForm;
-  private readonly texts = new Map<number, string>();
-  private readonly modelValuesAsStrings: ReadonlySet<string>;
+  readonly #store: ValueStore;
+  readonly #integerForm: IntegerForm;
+  readonly #texts = new Map<number, string>();
+  readonly #modelValuesAsStrings: ReadonlySet<string>;
 
   /** `ids` must include every value that will be written. */
   constructor(values: ValueTable, ids: Iterable<number>, integerForm: IntegerForm) {
-    this.integerForm = integerForm;
-    this.store = values.store;
-    const { strings, models } = collectNames(this.store, ids);
+    this.#integerForm = integerForm;
+    this.#store = values.store;
+    const { strings, models } = collectNames(this.#store, ids);
     const taken = new Set([...strings].flatMap((text) => [text, apalacheNameIn(text)]));
     this.modelValues = [...models].filter((name) => !taken.has(name)).sort();
-    this.modelValuesAsStrings = new Set(this.modelValues);
+    this.#modelValuesAsStrings = new Set(this.modelValues);
   }
 
   text(id: number): string {
-    let text = this.texts.get(id);
+    let text = this.#texts.get(id);
     if (text === undefined) {
-      text = this.write(id);
-      this.texts.set(id, text);
+      text = this.#write(id);
+      this.#texts.set(id, text);
     }
     return text;
   }
 
-  private write(id: number): string {
-    const { store } = this;
+  #write(id: number): string {
+    const store = this.#store;
     const kind = store.kinds[id];
     const jsValue = store.forms[id];
     if (kind === BOOLEAN) return id === store.trueId ? 'true' : 'false';
-    if (kind === INTEGER) return this.formatInteger(jsValue as number | bigint);
+    if (kind === INTEGER) return this.#formatInteger(jsValue as number | bigint);
     if (kind === STRING) return JSON.stringify(jsValue);
     if (kind === MODEL) {
       const { name } = jsValue as ModelValue;
-      return this.modelValuesAsStrings.has(name)
+      return this.#modelValuesAsStrings.has(name)
         ? JSON.stringify(name)
         : `{"#unserializable":"${name}"}`;
     }
@@ -107,8 +107,8 @@ export class ItfValueWriter {
       : formatMap(fields);
   }
 
-  private formatInteger(value: number | bigint): string {
-    const isJsonNumber = this.integerForm === 'number' && typeof value === 'number';
+  #formatInteger(value: number | bigint): string {
+    const isJsonNumber = this.#integerForm === 'number' && typeof value === 'number';
     return isJsonNumber ? String(value) : `{"#bigint":"${value}"}`;
   }
 }
@@ -138,19 +138,19 @@ function collectNames(
 
 /** Parses ITF values, including those that other tools wrote, into one `ValueTable`. */
 export class ItfValueReader {
-  private readonly values: ValueTable;
-  private readonly store: ValueStore;
-  private readonly modelValues: ReadonlySet<string>;
-  private readonly hasQuintUnit: boolean;
+  readonly #values: ValueTable;
+  readonly #store: ValueStore;
+  readonly #modelValues: ReadonlySet<string>;
+  readonly #hasQuintUnit: boolean;
   /** The path from the root of the value to the current position, for error messages. */
-  private readonly path: (string | number)[] = [];
+  readonly #path: (string | number)[] = [];
 
   /** `modelValues` are the strings to read as model values. */
   constructor(values: ValueTable, modelValues: ReadonlySet<string>, hasQuintUnit = false) {
-    this.values = values;
-    this.store = values.store;
-    this.modelValues = modelValues;
-    this.hasQuintUnit = hasQuintUnit;
+    this.#values = values;
+    this.#store = values.store;
+    this.#modelValues = modelValues;
+    this.#hasQuintUnit = hasQuintUnit;
   }
 
   /**
@@ -158,131 +158,132 @@ export class ItfValueReader {
    * value.
    */
   id(json: Json | undefined): number {
-    this.path.length = 0;
+    this.#path.length = 0;
     try {
-      return this.parseValue(json, 0);
+      return this.#parseValue(json, 0);
     } catch (error) {
-      this.store.stackTop = 0;
+      this.#store.stackTop = 0;
       if (!(error instanceof ValueError)) throw error;
-      throw new ItfValueError(this.formatPath(), error.message, error);
+      throw new ItfValueError(this.#formatPath(), error.message, error);
     }
   }
 
-  private formatPath(): string {
-    const steps = this.path.map((step) => `[${JSON.stringify(step)}]`);
+  #formatPath(): string {
+    const steps = this.#path.map((step) => `[${JSON.stringify(step)}]`);
     return (steps.length <= 12 ? steps : [...steps.slice(0, 11), '…']).join('');
   }
 
-  private fail(message: string): never {
-    throw new ItfValueError(this.formatPath(), message);
+  #fail(message: string): never {
+    throw new ItfValueError(this.#formatPath(), message);
   }
 
-  private parseValue(json: Json | undefined, depth: number): number {
-    if (depth > depthMax) this.fail(`the value is nested deeper than ${depthMax}`);
-    if (typeof json === 'boolean') return json ? this.store.trueId : this.store.falseId;
-    if (typeof json === 'string') return this.parseString(json);
+  #parseValue(json: Json | undefined, depth: number): number {
+    if (depth > depthMax) this.#fail(`the value is nested deeper than ${depthMax}`);
+    if (typeof json === 'boolean') return json ? this.#store.trueId : this.#store.falseId;
+    if (typeof json === 'string') return this.#parseString(json);
     if (typeof json === 'number') {
       return Number.isSafeInteger(json)
-        ? this.store.integer(json + 0)
-        : this.fail(`${json} is not an integer`);
+        ? this.#store.integer(json + 0)
+        : this.#fail(`${json} is not an integer`);
     }
-    if (json === null || json === undefined) return this.fail('null is not a TLA+ value');
-    if (Array.isArray(json)) return this.parseSequence(json, depth);
+    if (json === null || json === undefined) return this.#fail('null is not a TLA+ value');
+    if (Array.isArray(json)) return this.#parseSequence(json, depth);
     const names = Object.keys(json);
     const [onlyKey = ''] = names;
-    if (names.length !== 1 || !onlyKey.startsWith('#')) return this.parseRecord(json, names, depth);
-    this.path.push(onlyKey);
-    const id = this.parseTagged(onlyKey, json[onlyKey], depth);
-    this.path.pop();
+    if (names.length !== 1 || !onlyKey.startsWith('#'))
+      return this.#parseRecord(json, names, depth);
+    this.#path.push(onlyKey);
+    const id = this.#parseTagged(onlyKey, json[onlyKey], depth);
+    this.#path.pop();
     return id;
   }
 
-  private parseString(text: string): number {
-    if (this.modelValues.has(text)) return this.store.model(modelValue(text));
+  #parseString(text: string): number {
+    if (this.#modelValues.has(text)) return this.#store.model(modelValue(text));
     const name = apalacheNameIn(text);
-    return name !== undefined && this.modelValues.has(name)
-      ? this.store.model(modelValue(name))
-      : this.store.string(text);
+    return name !== undefined && this.#modelValues.has(name)
+      ? this.#store.model(modelValue(name))
+      : this.#store.string(text);
   }
 
-  private parseTagged(name: string, content: Json | undefined, depth: number): number {
-    if (name === '#bigint') return this.parseInteger(content);
-    if (name === '#unserializable') return this.parseUnserializable(content);
+  #parseTagged(name: string, content: Json | undefined, depth: number): number {
+    if (name === '#bigint') return this.#parseInteger(content);
+    if (name === '#unserializable') return this.#parseUnserializable(content);
     if (name !== '#tup' && name !== '#set' && name !== '#map') {
-      this.fail(`ITF has no tag ${JSON.stringify(name)}`);
+      this.#fail(`ITF has no tag ${JSON.stringify(name)}`);
     }
-    if (!Array.isArray(content)) this.fail('expected a list');
-    if (name === '#tup' && content.length === 0 && this.hasQuintUnit)
-      return this.parseValue({ tag: 'UNIT' }, depth);
-    if (name === '#tup') return this.parseSequence(content, depth);
-    if (name === '#map') return this.parseMap(content, depth);
-    const base = this.store.stackTop;
-    this.pushElements(content, depth);
-    return this.store.finishSet(base);
+    if (!Array.isArray(content)) this.#fail('expected a list');
+    if (name === '#tup' && content.length === 0 && this.#hasQuintUnit)
+      return this.#parseValue({ tag: 'UNIT' }, depth);
+    if (name === '#tup') return this.#parseSequence(content, depth);
+    if (name === '#map') return this.#parseMap(content, depth);
+    const base = this.#store.stackTop;
+    this.#pushElements(content, depth);
+    return this.#store.finishSet(base);
   }
 
-  private parseSequence(json: readonly Json[], depth: number): number {
-    const base = this.store.stackTop;
-    this.pushElements(json, depth);
-    return this.store.finishSequence(base);
+  #parseSequence(json: readonly Json[], depth: number): number {
+    const base = this.#store.stackTop;
+    this.#pushElements(json, depth);
+    return this.#store.finishSequence(base);
   }
 
-  private pushElements(json: readonly Json[], depth: number): void {
+  #pushElements(json: readonly Json[], depth: number): void {
     for (let i = 0; i < json.length; i++) {
-      this.path.push(i);
-      this.store.push(this.parseValue(json[i], depth + 1));
-      this.path.pop();
+      this.#path.push(i);
+      this.#store.push(this.#parseValue(json[i], depth + 1));
+      this.#path.pop();
     }
   }
 
-  private parseMap(pairs: readonly Json[], depth: number): number {
-    const base = this.store.stackTop;
+  #parseMap(pairs: readonly Json[], depth: number): number {
+    const base = this.#store.stackTop;
     for (let i = 0; i < pairs.length; i++) {
       const pair = pairs[i];
-      this.path.push(i);
-      if (!Array.isArray(pair) || pair.length !== 2) this.fail('expected [argument, result]');
-      this.pushElements(pair, depth);
-      this.path.pop();
+      this.#path.push(i);
+      if (!Array.isArray(pair) || pair.length !== 2) this.#fail('expected [argument, result]');
+      this.#pushElements(pair, depth);
+      this.#path.pop();
     }
-    return this.store.finishFunction(base);
+    return this.#store.finishFunction(base);
   }
 
-  private parseRecord(
+  #parseRecord(
     json: { readonly [name: string]: Json },
     names: readonly string[],
     depth: number,
   ): number {
-    const base = this.store.stackTop;
-    let shapeNode = this.store.shapes.root;
+    const base = this.#store.stackTop;
+    let shapeNode = this.#store.shapes.root;
     for (const name of names) {
       if (name.startsWith('#'))
-        this.fail(`the ITF tag ${JSON.stringify(name)} cannot be a field of a record`);
+        this.#fail(`the ITF tag ${JSON.stringify(name)} cannot be a field of a record`);
       shapeNode = shapeNode.step(name);
-      this.path.push(name);
-      this.store.push(this.parseValue(json[name], depth + 1));
-      this.path.pop();
+      this.#path.push(name);
+      this.#store.push(this.#parseValue(json[name], depth + 1));
+      this.#path.pop();
     }
-    return this.store.finishRecord(base, shapeNode.shape ?? this.store.shapes.shapeOf(shapeNode));
+    return this.#store.finishRecord(base, shapeNode.shape ?? this.#store.shapes.shapeOf(shapeNode));
   }
 
-  private parseInteger(content: Json | undefined): number {
+  #parseInteger(content: Json | undefined): number {
     const text = typeof content === 'number' ? String(content) : content;
-    if (typeof text !== 'string' || !/^-?\d+$/.test(text)) return this.fail('expected digits');
-    if (text.length > digitsMax) return this.fail(`an integer has more than ${digitsMax} digits`);
+    if (typeof text !== 'string' || !/^-?\d+$/.test(text)) return this.#fail('expected digits');
+    if (text.length > digitsMax) return this.#fail(`an integer has more than ${digitsMax} digits`);
     const number = Number(text);
-    return this.store.integer(Number.isSafeInteger(number) ? number + 0 : BigInt(text));
+    return this.#store.integer(Number.isSafeInteger(number) ? number + 0 : BigInt(text));
   }
 
   /** Parses the text of an `#unserializable`, which is a model value or a TLA+ literal. */
-  private parseUnserializable(content: Json | undefined): number {
-    if (typeof content !== 'string') return this.fail('expected text');
-    if (infiniteSets.includes(content) && !this.modelValues.has(content))
-      return this.fail(`the infinite set ${content} cannot be part of a state`);
-    const { stackTop } = this.store;
+  #parseUnserializable(content: Json | undefined): number {
+    if (typeof content !== 'string') return this.#fail('expected text');
+    if (infiniteSets.includes(content) && !this.#modelValues.has(content))
+      return this.#fail(`the infinite set ${content} cannot be part of a state`);
+    const { stackTop } = this.#store;
     try {
-      return this.values.parse(content);
+      return this.#values.parse(content);
     } finally {
-      this.store.stackTop = stackTop;
+      this.#store.stackTop = stackTop;
     }
   }
 }

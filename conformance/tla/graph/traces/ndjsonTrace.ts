@@ -114,11 +114,11 @@ function readLine(
 type Fields = { readonly [name: string]: Json };
 
 class TraceBuilder {
-  private readonly reader: StatesReader;
-  private readonly loop: Json | undefined;
-  private readonly metadata: Record<string, string>;
-  private readonly location: string;
-  private readonly options: ReadTraceOptions;
+  readonly #reader: StatesReader;
+  readonly #loop: Json | undefined;
+  readonly #metadata: Record<string, string>;
+  readonly #location: string;
+  readonly #options: ReadTraceOptions;
 
   constructor(header: Fields, location: string, options: ReadTraceOptions) {
     if (header.format !== formatName) {
@@ -133,22 +133,22 @@ class TraceBuilder {
       throwTraceError(options.file, `${location}: "vars" is not a list of distinct names`);
     }
     const meta = asJsonObject(header.meta) ?? {};
-    this.reader = new StatesReader(names, meta, options);
-    this.loop = header.loop;
-    this.metadata = stringMetadata(meta);
-    this.location = location;
-    this.options = options;
+    this.#reader = new StatesReader(names, meta, options);
+    this.#loop = header.loop;
+    this.#metadata = stringMetadata(meta);
+    this.#location = location;
+    this.#options = options;
   }
 
   addState(fields: Fields, location: string): void {
-    const { reader } = this;
+    const reader = this.#reader;
     const state =
       asJsonObject(fields.state) ??
-      throwTraceError(this.options.file, `${location} has no "state"`);
+      throwTraceError(this.#options.file, `${location} has no "state"`);
     const { action, args, index } = fields;
     if (index !== undefined && index !== reader.length) {
       throwTraceError(
-        this.options.file,
+        this.#options.file,
         `${location}: its index is ${JSON.stringify(index)}, not ${reader.length}`,
       );
     }
@@ -161,11 +161,11 @@ class TraceBuilder {
   }
 
   finish(): NamedTrace {
-    if (this.reader.length === 0) {
-      throwTraceError(this.options.file, `${this.location}: the trace has no states`, {
+    if (this.#reader.length === 0) {
+      throwTraceError(this.#options.file, `${this.#location}: the trace has no states`, {
         code: 'no-states',
       });
     }
-    return this.reader.toTrace(this.loop, this.metadata);
+    return this.#reader.toTrace(this.#loop, this.#metadata);
   }
 }

@@ -53,15 +53,15 @@ const BACKSLASH = 92;
 
 export class SimulationReader {
   readonly values: ValueTable;
-  private readonly actionVariable: string | undefined;
-  private variables: readonly string[] | undefined;
-  private readonly valueCache = new ByteMemo(valueCacheBytesMax);
-  private readonly labelCache = new Map<number, EdgeLabel>();
+  readonly #actionVariable: string | undefined;
+  #variables: readonly string[] | undefined;
+  readonly #valueCache = new ByteMemo(valueCacheBytesMax);
+  readonly #labelCache = new Map<number, EdgeLabel>();
 
   constructor(options: SimulationOptions = {}) {
     this.values = options.values ?? new ValueTable();
-    this.variables = options.variables;
-    this.actionVariable = options.actionVariable;
+    this.#variables = options.variables;
+    this.#actionVariable = options.actionVariable;
   }
 
   /** Parses the trace in one file. Throws `GraphError` if the file is incomplete. */
@@ -81,15 +81,17 @@ export class SimulationReader {
       if (!/^STATE_\d+ ==/.test(line)) continue;
       const name = commentAction;
       commentAction = undefined;
-      at = this.parseState(bytes, at, rows, (label) => steps.push(label ?? labelWithoutArgs(name)));
+      at = this.#parseState(bytes, at, rows, (label) =>
+        steps.push(label ?? labelWithoutArgs(name)),
+      );
     }
-    const width = this.variables?.length ?? 0;
+    const width = this.#variables?.length ?? 0;
     if (!hasClosingLine || steps.length === 0) {
       const problem = steps.length === 0 ? 'holds no states' : 'ends before its closing line';
       throw new GraphError('bad-trace', `the simulation file ${problem}`, rerunAdvice);
     }
     return {
-      variables: this.variables ?? [],
+      variables: this.#variables ?? [],
       values: this.values,
       length: width === 0 ? steps.length : rows.length / width,
       states: rows.toArray(),
@@ -101,7 +103,7 @@ export class SimulationReader {
    * Parses the conjuncts of one state, from `at` up to a blank line, and returns the position after
    * them.
    */
-  private parseState(
+  #parseState(
     bytes: Uint8Array,
     at: number,
     rows: Int32List,
@@ -114,26 +116,26 @@ export class SimulationReader {
       const equalsAt = bytes.indexOf(EQUALS, at);
       const head = Buffer.from(bytes.subarray(at, Math.max(at, equalsAt))).toString('latin1');
       const match = /^(?:\/\\ )?([A-Za-z0-9_!]+) $/.exec(head);
-      if (match === null) this.fail(`a line begins with ${JSON.stringify(head.slice(0, 80))}`);
+      if (match === null) this.#fail(`a line begins with ${JSON.stringify(head.slice(0, 80))}`);
       const start = equalsAt + 2;
       at = valueEnd(bytes, start);
-      const id = this.internValue(bytes, start, at);
+      const id = this.#internValue(bytes, start, at);
       at++;
-      if (match[1] === this.actionVariable) {
-        label = this.parseLabel(id);
+      if (match[1] === this.#actionVariable) {
+        label = this.#parseLabel(id);
         continue;
       }
       names.push(match[1]!);
       ids.push(id);
     }
-    this.appendRow(names, ids, rows);
+    this.#appendRow(names, ids, rows);
     onLabel(label);
     return at;
   }
 
-  private appendRow(names: readonly string[], ids: readonly number[], rows: Int32List): void {
-    this.variables ??= Object.freeze([...names]);
-    const order = this.variables;
+  #appendRow(names: readonly string[], ids: readonly number[], rows: Int32List): void {
+    this.#variables ??= Object.freeze([...names]);
+    const order = this.#variables;
     const hasSameLength = names.length === order.length;
     if (hasSameLength && names.every((name, i) => name === order[i])) {
       for (const id of ids) rows.push(id);
@@ -150,13 +152,13 @@ export class SimulationReader {
     for (const position of positions) rows.push(ids[position]!);
   }
 
-  private internValue(bytes: Uint8Array, start: number, end: number): number {
+  #internValue(bytes: Uint8Array, start: number, end: number): number {
     const hash = hashBytes(bytes, start, end);
-    const cached = this.valueCache.get(bytes, start, end, hash);
+    const cached = this.#valueCache.get(bytes, start, end, hash);
     if (cached >= 0) return cached;
     try {
       const id = this.values.parseBytes(bytes, start, end);
-      this.valueCache.set(bytes, start, end, hash, id);
+      this.#valueCache.set(bytes, start, end, hash, id);
       return id;
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
@@ -170,22 +172,22 @@ export class SimulationReader {
   }
 
   /** Parses a label of the form <<"Action">> or <<"Action", <<arguments>>>>. */
-  private parseLabel(id: number): EdgeLabel {
-    const cached = this.labelCache.get(id);
+  #parseLabel(id: number): EdgeLabel {
+    const cached = this.#labelCache.get(id);
     if (cached !== undefined) return cached;
     const value = this.values.value(id);
     const [action, args = []] = Array.isArray(value) ? (value as readonly TlaValue[]) : [];
     if (typeof action !== 'string' || !Array.isArray(args)) {
-      this.fail(
-        `${String(this.actionVariable)} is ${this.values.format(id)}, not <<action, arguments>>`,
+      this.#fail(
+        `${String(this.#actionVariable)} is ${this.values.format(id)}, not <<action, arguments>>`,
       );
     }
     const label: EdgeLabel = Object.freeze({ action, args: args as readonly TlaValue[] });
-    this.labelCache.set(id, label);
+    this.#labelCache.set(id, label);
     return label;
   }
 
-  private fail(problem: string): never {
+  #fail(problem: string): never {
     throw new GraphError(
       'bad-trace',
       `the simulation file is not as TLC writes it: ${problem}`,

@@ -47,14 +47,17 @@ export const swallowedConjunctFix = {
 export class Assignments {
   readonly #assigned = new Map<XmlElement, ReadonlySet<string>>();
   readonly #variables: readonly string[];
+  readonly #syntax: SpecSyntax;
+  readonly #texts: SpecTexts;
+  readonly #root: Definition;
+  readonly #isInit: boolean;
 
   /** `root` is Next or, with `isInit`, the initial predicate. */
-  constructor(
-    private readonly syntax: SpecSyntax,
-    private readonly texts: SpecTexts,
-    private readonly root: Definition,
-    private readonly isInit: boolean,
-  ) {
+  constructor(syntax: SpecSyntax, texts: SpecTexts, root: Definition, isInit: boolean) {
+    this.#syntax = syntax;
+    this.#texts = texts;
+    this.#root = root;
+    this.#isInit = isInit;
     this.#variables = syntax.visible
       .filter(({ kind }) => kind === 'variable')
       .sort((a, b) => Number(a.id) - Number(b.id))
@@ -76,7 +79,7 @@ export class Assignments {
     const missing = this.#variables.filter((each) =>
       this.#gapsOf(each).some(({ formula }) => formula === gap.formula),
     );
-    if (this.isInit) return this.#explainUninitialized(gap, missing);
+    if (this.#isInit) return this.#explainUninitialized(gap, missing);
     return (
       this.#explainSwallowed(gap, variable) ??
       this.#explainForgottenPrime(gap, variable) ??
@@ -86,7 +89,7 @@ export class Assignments {
 
   /** The formulas `variable = e` of Init, or `variable' = e` of Next. */
   equationsFor(variable: string): XmlElement[] {
-    const formulas = new Set(this.root.body ? [this.root.body] : []);
+    const formulas = new Set(this.#root.body ? [this.#root.body] : []);
     for (const formula of formulas) for (const part of this.#parts(formula)) formulas.add(part);
     return [...formulas].filter(
       (each) => this.#name(each) === '=' && this.#targets(each).join() === variable,
@@ -113,16 +116,16 @@ export class Assignments {
       for (const part of this.#parts(formula))
         visit(part, callee ? [...actions, callee.name] : actions);
     };
-    if (this.root.body) visit(this.root.body, [this.root.name]);
+    if (this.#root.body) visit(this.#root.body, [this.#root.name]);
     return [...forgotten, ...conflicts];
   }
 
   #name(formula: XmlElement | undefined): string {
-    return (formula && this.syntax.operator(formula)?.name) ?? '';
+    return (formula && this.#syntax.operator(formula)?.name) ?? '';
   }
 
   #callee(formula: XmlElement): Definition | undefined {
-    const operator = this.syntax.operator(formula);
+    const operator = this.#syntax.operator(formula);
     return operator?.kind === 'operator' && operator.level > 0 ? operator : undefined;
   }
 
@@ -132,37 +135,37 @@ export class Assignments {
       return child(formula, 'body')?.children ?? [];
     const body = this.#callee(formula)?.body;
     if (body !== undefined) return [body];
-    const [name, operands] = [this.#name(formula), this.syntax.operands(formula)];
+    const [name, operands] = [this.#name(formula), this.#syntax.operands(formula)];
     if (name === '$IfThenElse' || name === '=>') return operands.slice(1);
-    if (name === '$Case') return operands.flatMap((arm) => this.syntax.operands(arm).slice(1));
+    if (name === '$Case') return operands.flatMap((arm) => this.#syntax.operands(arm).slice(1));
     const isQuantifier = name === '$BoundedExists' || name === '$BoundedForall';
     return isQuantifier || conjunctions.has(name) || disjunctions.has(name) ? operands : [];
   }
 
   /** The variables of `x`, `<<x, y>>` or the name of such a tuple. */
   #listed(expression: XmlElement | undefined): string[] {
-    const operator = expression && this.syntax.operator(expression);
+    const operator = expression && this.#syntax.operator(expression);
     if (operator?.kind === 'variable') return [operator.name];
     if (operator?.name === '$Tuple')
-      return this.syntax.operands(expression!).flatMap((each) => this.#listed(each));
+      return this.#syntax.operands(expression!).flatMap((each) => this.#listed(each));
     const body = operator?.kind === 'operator' && operator.arity === 0 ? operator.body : undefined;
     return body === undefined ? [anyVariable] : this.#listed(body);
   }
 
   /** The variables on the left of `x' = e` or `x' \in S`. In Init, they have no prime. */
   #targets(formula: XmlElement): string[] {
-    const [left] = /^(=|\\in)$/.test(this.#name(formula)) ? this.syntax.operands(formula) : [];
+    const [left] = /^(=|\\in)$/.test(this.#name(formula)) ? this.#syntax.operands(formula) : [];
     if (left === undefined) return [];
-    if (!this.isInit)
-      return this.#name(left) === "'" ? this.#listed(this.syntax.operands(left)[0]) : [];
-    return this.syntax.operands(left).length === 0 && left.name === 'OpApplNode'
+    if (!this.#isInit)
+      return this.#name(left) === "'" ? this.#listed(this.#syntax.operands(left)[0]) : [];
+    return this.#syntax.operands(left).length === 0 && left.name === 'OpApplNode'
       ? this.#listed(left)
       : [];
   }
 
   #unchanged(formula: XmlElement): string[] {
     const isUnchanged = this.#name(formula) === 'UNCHANGED';
-    return isUnchanged ? this.#listed(this.syntax.operands(formula)[0]) : [];
+    return isUnchanged ? this.#listed(this.#syntax.operands(formula)[0]) : [];
   }
 
   #mayAssign(formula: XmlElement, variable: string): boolean {
@@ -175,11 +178,11 @@ export class Assignments {
     if (known !== undefined) return known;
     // A recursive use finds this entry.
     this.#assigned.set(formula, new Set([anyVariable]));
-    const kind = this.syntax.operator(formula)?.kind;
+    const kind = this.#syntax.operator(formula)?.kind;
     const isOpaque =
       formula.name === 'SubstInNode' ||
       /^(\$(Square|Angle)Act|\\cdot|FALSE|Assert)$/.test(this.#name(formula)) ||
-      (kind !== 'builtin' && this.syntax.operands(formula).some((each) => levelOf(each) > 1));
+      (kind !== 'builtin' && this.#syntax.operands(formula).some((each) => levelOf(each) > 1));
     const inner = this.#parts(formula).flatMap((part) => [...this.#assignedBy(part)]);
     const own = isOpaque ? [anyVariable] : [...this.#targets(formula), ...this.#unchanged(formula)];
     this.#assigned.set(formula, new Set([...own, ...inner]));
@@ -187,7 +190,7 @@ export class Assignments {
   }
 
   #gapsOf(variable: string): Gap[] {
-    const { body } = this.root;
+    const { body } = this.#root;
     const visited = new Map<XmlElement, Gap[]>();
     const search = (gap: Gap): Gap[] => {
       if (!visited.has(gap.formula)) {
@@ -196,7 +199,7 @@ export class Assignments {
       }
       return visited.get(gap.formula)!;
     };
-    return body ? search({ formula: body, owners: [this.root], isWhole: true }) : [];
+    return body ? search({ formula: body, owners: [this.#root], isWhole: true }) : [];
   }
 
   #gapsIn(gap: Gap, variable: string, search: (gap: Gap) => Gap[]): Gap[] {
@@ -231,25 +234,25 @@ export class Assignments {
   #tests({ formula }: Gap, variable: string): XmlElement[] {
     return this.#conjuncts(formula).filter(
       (each) =>
-        this.#name(each) === '=' && this.#selectsFrom(this.syntax.operands(each)[0]!, variable),
+        this.#name(each) === '=' && this.#selectsFrom(this.#syntax.operands(each)[0]!, variable),
     );
   }
 
   #selectsFrom(expression: XmlElement, variable: string): boolean {
     const name = this.#name(expression);
     if (name !== '$FcnApply' && name !== '$RcdSelect') return name === variable;
-    return this.#selectsFrom(this.syntax.operands(expression)[0]!, variable);
+    return this.#selectsFrom(this.#syntax.operands(expression)[0]!, variable);
   }
 
   #explainForgottenPrime(gap: Gap, variable: string): Diagnostic | undefined {
     const tests = this.#tests(gap, variable);
     const test = tests.at(-1);
     if (test === undefined) return undefined;
-    const [left, right] = this.syntax.operands(test);
-    const target = this.texts.quote(spanOf(left!));
-    const isTarget = (each: XmlElement): boolean => this.texts.quote(spanOf(each)) === target;
+    const [left, right] = this.#syntax.operands(test);
+    const target = this.#texts.quote(spanOf(left!));
+    const isTarget = (each: XmlElement): boolean => this.#texts.quote(spanOf(each)) === target;
     const isUpdate = [...descendants(right!)].some(isTarget);
-    const isRepeated = tests.filter((each) => isTarget(this.syntax.operands(each)[0]!)).length > 1;
+    const isRepeated = tests.filter((each) => isTarget(this.#syntax.operands(each)[0]!)).length > 1;
     const conjuncts = this.#conjuncts(gap.formula);
     // Guards come first, so an equation after an assignment is rarely one.
     const isLate = conjuncts.slice(0, conjuncts.indexOf(test)).some((each) => levelOf(each) === 2);
@@ -257,13 +260,13 @@ export class Assignments {
     const span = spanOf(left!);
     const message = `this only tests the current ${variable}, so ${gap.owners.at(-1)!.name} gives it no next value`;
     if (target !== variable) {
-      const update = `[${variable} EXCEPT !${target.slice(variable.length)} = ${this.texts.quote(spanOf(right!))}]`;
-      return this.texts.error(spanOf(test), message, {
+      const update = `[${variable} EXCEPT !${target.slice(variable.length)} = ${this.#texts.quote(spanOf(right!))}]`;
+      return this.#texts.error(spanOf(test), message, {
         tla: `To change it, write: ${variable}' = ${update}`,
       });
     }
-    const line = this.texts.module(span.module)?.rewrite(span, `${variable}'`);
-    return this.texts.error(spanOf(test), message, {
+    const line = this.#texts.module(span.module)?.rewrite(span, `${variable}'`);
+    return this.#texts.error(spanOf(test), message, {
       tla: `Add the prime: ${line ?? `${variable}' = …`}`,
     });
   }
@@ -272,7 +275,7 @@ export class Assignments {
   #explainSwallowed({ formula, owners }: Gap, variable: string): Diagnostic | undefined {
     for (const each of descendants(owners.at(-1)!.body!)) {
       const [, then, otherwise] =
-        this.#name(each) === '$IfThenElse' ? this.syntax.operands(each) : [];
+        this.#name(each) === '$IfThenElse' ? this.#syntax.operands(each) : [];
       if (this.#name(otherwise) !== '\\land') continue;
       const last = this.#conjuncts(otherwise!).findLast((part) => this.#mayAssign(part, variable));
       const isValue = levelOf(then!) < 2 && contains(spanOf(formula), spanOf(each));
@@ -280,7 +283,7 @@ export class Assignments {
       if (!isValue && then !== formula) continue;
       const message = `this is part of the ELSE, so ${variable} gets no next value when the condition holds`;
       const otherFix = isValue ? '' : ` Or add /\\ UNCHANGED ${variable} to the THEN branch.`;
-      return this.texts.error(spanOf(last), message, {
+      return this.#texts.error(spanOf(last), message, {
         ...swallowedConjunctFix,
         tla: swallowedConjunctFix.tla + otherFix,
       });
@@ -299,11 +302,11 @@ export class Assignments {
       const fix = {
         tla: `Write IF condition THEN … ELSE ${unchanged}; or, if the condition is a guard, replace => by /\\.`,
       };
-      return this.texts.error(span, `when its left side is false, this => ${problem}`, fix);
+      return this.#texts.error(span, `when its left side is false, this => ${problem}`, fix);
     }
     const existing = this.#conjuncts(formula).find((each) => this.#name(each) === 'UNCHANGED');
-    const listed = existing && this.texts.quote(spanOf(this.syntax.operands(existing)[0]!));
-    const tupleName = existing && this.#callee(this.syntax.operands(existing)[0]!);
+    const listed = existing && this.#texts.quote(spanOf(this.#syntax.operands(existing)[0]!));
+    const tupleName = existing && this.#callee(this.#syntax.operands(existing)[0]!);
     const addition =
       tupleName?.name === 'vars'
         ? `Add ${missing.join(', ')} to vars in line ${writtenSpan(tupleName.span).line}, if that should list all variables.`
@@ -322,7 +325,7 @@ export class Assignments {
     const subject = isWhole ? owner.name : `this branch of ${owner.name}`;
     const rule = 'Every step must determine every variable.';
     const fix = { tla: `${rule} ${addition}`, pluscal: rule };
-    const diagnostic = this.texts.error(isWhole ? owner.span : span, `${subject} ${problem}`, fix);
+    const diagnostic = this.#texts.error(isWhole ? owner.span : span, `${subject} ${problem}`, fix);
     return notes.length > 0 ? { ...diagnostic, notes } : diagnostic;
   }
 
@@ -330,7 +333,7 @@ export class Assignments {
     const [owner, span] = [owners.at(-1)!, spanOf(formula)];
     const subject = isWhole ? owner.name : `this branch of ${owner.name}`;
     const conjuncts = missing.map((name) => `/\\ ${name} = …`).join(' ');
-    return this.texts.error(
+    return this.#texts.error(
       isWhole ? owner.span : span,
       `${subject} gives no value to ${missing.join(', ')}`,
       `Every variable needs an initial value. Add after line ${writtenSpan(span).endLine}: ${conjuncts}`,
@@ -344,7 +347,7 @@ export class Assignments {
     const [name, actions] = [this.#name(formula), this.#parts(formula).filter(isComplete)];
     if (name === '$BoundedForall' && actions.length > 0) {
       const message = '\\A requires this action of all elements in the same step';
-      return this.texts.error(
+      return this.#texts.error(
         spanOf(formula),
         message,
         'Write \\E, so that one element takes the step.',
@@ -352,7 +355,7 @@ export class Assignments {
     }
     if (!conjunctions.has(name) || actions.length < 2) return undefined;
     const message = '/\\ requires all of these actions in the same step';
-    return this.texts.error(spanOf(formula), message, 'Join alternative actions with \\/.');
+    return this.#texts.error(spanOf(formula), message, 'Join alternative actions with \\/.');
   }
 
   /** Finds `x' = a /\ x' = b`, which is written as if conjuncts were statements. */
@@ -367,7 +370,7 @@ export class Assignments {
       const fix = {
         tla: `Conjuncts are not run in sequence. Combine both changes in one ${variable}' = …, as in [f EXCEPT ![a] = 1, ![b] = 2]; or, if they are alternatives, join them with \\/.`,
       };
-      return this.texts.error(spanOf(conjunct), message, fix);
+      return this.#texts.error(spanOf(conjunct), message, fix);
     }
     return undefined;
   }

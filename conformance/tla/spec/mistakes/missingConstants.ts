@@ -31,8 +31,10 @@ class Suggestions {
   readonly #assumed: readonly XmlElement[];
   readonly #elements: readonly XmlElement[];
   readonly #prefixes = new Set<string>();
+  readonly #syntax: SpecSyntax;
 
-  constructor(private readonly syntax: SpecSyntax) {
+  constructor(syntax: SpecSyntax) {
+    this.#syntax = syntax;
     this.#assumed = elementsIn(syntax.assumptions);
     this.#elements = elementsIn(syntax.definitions);
   }
@@ -42,7 +44,7 @@ class Suggestions {
   }
 
   #fromAssumptions(constant: Definition): string | undefined {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     for (const element of this.#assumed) {
       const [left, right] = syntax.operands(element);
       if (!left || !right || syntax.operator(left) !== constant) continue;
@@ -55,14 +57,14 @@ class Suggestions {
   }
 
   #elementOf(set: XmlElement): string | undefined {
-    const { name = '', kind } = this.syntax.operator(set) ?? {};
-    const [first, last = first] = this.syntax.operands(set);
+    const { name = '', kind } = this.#syntax.operator(set) ?? {};
+    const [first, last = first] = this.#syntax.operands(set);
     if (kind === 'constant') return `CHOOSE ${this.#unusedName('e')} \\in ${name} : TRUE`;
     if (first === undefined || last === undefined) return standardElements.get(name);
     if (name === '\\') return this.#elementOf(first);
     if (name === '..' || name === '$SetEnumerate') return this.#atomText(first);
     const firstName = this.#atomText(first);
-    if (name === 'SUBSET' && this.syntax.operator(first)?.kind === 'constant') return firstName;
+    if (name === 'SUBSET' && this.#syntax.operator(first)?.kind === 'constant') return firstName;
     const inner = this.#elementOf(last);
     if (inner === undefined) return undefined;
     if (name === 'SUBSET') return `{${inner}}`;
@@ -74,17 +76,17 @@ class Suggestions {
   #atomText(element: XmlElement): string | undefined {
     if (element.name === 'NumeralNode') return childText(element, 'IntValue');
     if (element.name === 'StringNode') return JSON.stringify(childText(element, 'StringValue'));
-    const operator = this.syntax.operator(element);
+    const operator = this.#syntax.operator(element);
     return operator?.arity === 0 ? operator.name : undefined;
   }
 
   #unusedName(name: string): string {
-    return this.syntax.named(name) ? this.#unusedName(`${name}_`) : name;
+    return this.#syntax.named(name) ? this.#unusedName(`${name}_`) : name;
   }
 
   /** Follows the constant into the parameters, instances and definitions that stand for it. */
   #fromUses(constant: Definition): string | undefined {
-    const { syntax } = this;
+    const syntax = this.#syntax;
     const aliases = new Set([constant.id]);
     for (const id of aliases) {
       const isAlias = (each?: XmlElement): boolean => !!each && syntax.operator(each)?.id === id;
@@ -124,7 +126,7 @@ class Suggestions {
   #modelValues({ name }: Definition): string {
     const letters = name.toLowerCase();
     const isTaken = (prefix: string): boolean =>
-      this.#prefixes.has(prefix) || [1, 2].some((n) => this.syntax.named(`${prefix}${n}`));
+      this.#prefixes.has(prefix) || [1, 2].some((n) => this.#syntax.named(`${prefix}${n}`));
     let prefix = letters[0]!;
     while (isTaken(prefix) || !/[a-z]/.test(prefix)) prefix += letters[prefix.length] ?? 'v';
     this.#prefixes.add(prefix);

@@ -15,12 +15,16 @@ export class SpecTexts {
   readonly root: string;
   readonly #folders: readonly string[];
   readonly #modules = new Map<string, ModuleText | undefined>();
+  readonly #spec: SpecModules;
+  readonly #nameOf: (path: string) => string;
 
   /** `nameOf` converts the path of a module to the one that diagnostics show. */
   constructor(
-    private readonly spec: SpecModules,
-    private readonly nameOf: (path: string) => string = (path) => relative(process.cwd(), path),
+    spec: SpecModules,
+    nameOf: (path: string) => string = (path) => relative(process.cwd(), path),
   ) {
+    this.#spec = spec;
+    this.#nameOf = nameOf;
     this.root = basename(spec.module, '.tla');
     this.#folders = [dirname(spec.module), ...(spec.libraryPaths ?? [])].map((each) =>
       resolve(each),
@@ -35,22 +39,22 @@ export class SpecTexts {
   }
 
   #read(name: string): ModuleText | undefined {
-    const generated = this.spec.modules?.find((each) => each.name === name)?.text;
+    const generated = this.#spec.modules?.find((each) => each.name === name)?.text;
     for (const folder of this.#folders) {
       const path = join(folder, `${name}.tla`);
       const text = readModuleIfPresent(path);
       if (text !== undefined)
-        return new ModuleText(this.nameOf(writtenModule(path)), generated ?? text);
+        return new ModuleText(this.#nameOf(writtenModule(path)), generated ?? text);
     }
-    const embedded = embeddedModules(this.spec).find((each) => each.name === name);
+    const embedded = embeddedModules(this.#spec).find((each) => each.name === name);
     if (embedded)
-      return new ModuleText(this.nameOf(resolve(writtenModule(this.spec.module))), embedded.text);
+      return new ModuleText(this.#nameOf(resolve(writtenModule(this.#spec.module))), embedded.text);
     return generated === undefined ? undefined : new ModuleText(`${name}.tla`, generated);
   }
 
   /** The names of the modules beside the spec. */
   siblings(): string[] {
-    const files = readdirSync(dirname(writtenModule(this.spec.module))).filter((name) =>
+    const files = readdirSync(dirname(writtenModule(this.#spec.module))).filter((name) =>
       name.endsWith('.tla'),
     );
     return files.map((name) => basename(name, '.tla'));

@@ -22,17 +22,19 @@ function startWorker(): Worker {
 
 export class EvaluationThread {
   #worker = startWorker();
+  readonly #timeoutSeconds: number;
+  readonly #onNote: ((text: string) => void) | undefined;
 
   /** `onNote` receives what the user must know to trust a value. */
-  constructor(
-    private readonly timeoutSeconds: number,
-    private readonly onNote?: (text: string) => void,
-  ) {}
+  constructor(timeoutSeconds: number, onNote?: (text: string) => void) {
+    this.#timeoutSeconds = timeoutSeconds;
+    this.#onNote = onNote;
+  }
 
   /** Calls must not overlap. */
   async evaluate(request: Request, signal: AbortSignal): Promise<string> {
     const outcome = await this.#ask(request, signal);
-    if (outcome.note !== undefined) this.onNote?.(outcome.note);
+    if (outcome.note !== undefined) this.#onNote?.(outcome.note);
     if (outcome.error === undefined) return outcome.value;
     if (outcome.hasExceededLimit) throw new ModelUndecided(outcome.error, sizeAdvice);
     throw new ExpressionError(
@@ -43,7 +45,7 @@ export class EvaluationThread {
 
   async #ask(request: Request, signal: AbortSignal): Promise<Reply> {
     const limit = new AbortController();
-    const timer = setTimeout(() => limit.abort(), this.timeoutSeconds * 1_000);
+    const timer = setTimeout(() => limit.abort(), this.#timeoutSeconds * 1_000);
     try {
       this.#worker.postMessage(request);
       const reply = await once(this.#worker, 'message', {
@@ -55,7 +57,7 @@ export class EvaluationThread {
       this.#worker = startWorker();
       if (limit.signal.aborted)
         throw new ModelUndecided(
-          `the evaluation took more than ${this.timeoutSeconds} s`,
+          `the evaluation took more than ${this.#timeoutSeconds} s`,
           `${sizeAdvice} Or raise --timeout.`,
         );
       if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error;

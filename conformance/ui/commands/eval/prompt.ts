@@ -61,11 +61,12 @@ export class Prompt {
   readonly #lines: Interface;
   #evaluation: AbortController | undefined;
   #isClosed = false;
+  readonly #evaluator: SpecEvaluator;
+  readonly #options: PromptOptions;
 
-  constructor(
-    private readonly evaluator: SpecEvaluator,
-    private readonly options: PromptOptions,
-  ) {
+  constructor(evaluator: SpecEvaluator, options: PromptOptions) {
+    this.#evaluator = evaluator;
+    this.#options = options;
     const { input, output, isTerminal, historyFile, signal } = options;
     this.#lines = createInterface({
       input,
@@ -86,7 +87,7 @@ export class Prompt {
   }
 
   async run(): Promise<void> {
-    const { signal, isTerminal, output } = this.options;
+    const { signal, isTerminal, output } = this.#options;
     try {
       this.#show();
       for await (const line of this.#lines) {
@@ -102,8 +103,8 @@ export class Prompt {
   }
 
   #show(): void {
-    if (!this.options.isTerminal || this.#isClosed) return;
-    const { state, model } = this.evaluator;
+    if (!this.#options.isTerminal || this.#isClosed) return;
+    const { state, model } = this.#evaluator;
     this.#lines.setPrompt(model.trace ? `state ${state} of ${model.trace.steps.length}> ` : '> ');
     this.#lines.prompt(true);
   }
@@ -111,23 +112,23 @@ export class Prompt {
   #interrupt(): void {
     if (this.#evaluation !== undefined) return this.#evaluation.abort();
     if (this.#lines.line === '')
-      this.options.output.write('\nTo leave, press Ctrl-D or enter :quit.\n');
+      this.#options.output.write('\nTo leave, press Ctrl-D or enter :quit.\n');
     this.#lines.write(null, { ctrl: true, name: 'e' });
     this.#lines.write(null, { ctrl: true, name: 'u' });
     this.#show();
   }
 
   async #answer(expression: string): Promise<void> {
-    const { onAnswer } = this.options;
-    const { state } = this.evaluator;
+    const { onAnswer } = this.#options;
+    const { state } = this.#evaluator;
     this.#evaluation = new AbortController();
-    const signal = AbortSignal.any([this.options.signal, this.#evaluation.signal]);
+    const signal = AbortSignal.any([this.#options.signal, this.#evaluation.signal]);
     try {
       if (expression.startsWith(':')) this.#obey(expression);
       else
-        onAnswer({ expression, state, value: await this.evaluator.evaluate(expression, signal) });
+        onAnswer({ expression, state, value: await this.#evaluator.evaluate(expression, signal) });
     } catch (error) {
-      if (this.options.signal.aborted) return;
+      if (this.#options.signal.aborted) return;
       const { message, next } = signal.aborted
         ? { message: 'interrupted', next: undefined }
         : taskError('eval', error);
@@ -139,8 +140,8 @@ export class Prompt {
 
   #obey(line: string): void {
     const [command, ...rest] = line.split(/\s+/);
-    if (command === ':help') this.options.output.write(help);
-    else if (command === ':state') this.evaluator.moveTo(Number(rest.join(' ')));
+    if (command === ':help') this.#options.output.write(help);
+    else if (command === ':state') this.#evaluator.moveTo(Number(rest.join(' ')));
     else
       throw new UsageError(
         'command',

@@ -16,31 +16,34 @@ const compiledName = /\.(?:class|jar|dll|exe|wasm|beam|pyc)$/;
 export class UsedFiles {
   readonly #ignoredFolders = [resolve(cacheFolder(process.env)) + sep, '/proc/', '/sys/'];
   readonly #scriptFolders = new Set<string>();
+  readonly #watched: WatchedFiles;
 
-  constructor(private readonly watched: WatchedFiles) {}
+  constructor(watched: WatchedFiles) {
+    this.#watched = watched;
+  }
 
   note(use: FileUse): void {
-    if (use.kind === 'adapter') this.watched.add(adapterFiles(use.words, use.cwd));
+    if (use.kind === 'adapter') this.#watched.add(adapterFiles(use.words, use.cwd));
     else if (use.kind === 'read') this.#noteRead(use.before);
-    else this.watched.noteChange(use.kind, use.path);
+    else this.#watched.noteChange(use.kind, use.path);
   }
 
   #noteRead(read: FileStamp): void {
     const { path } = read;
     if (isToolkit(path) || this.#ignoredFolders.some((folder) => path.startsWith(folder))) return;
-    this.watched.noteRead(read, this.#isLastingSource(read));
+    this.#watched.noteRead(read, this.#isLastingSource(read));
     if (!scriptName.test(path) || read.changeMs === 0) return;
     // Node reads these without `fs`.
     const folders = foldersAbove([path]).filter((folder) => !this.#scriptFolders.has(folder));
     for (const folder of folders) this.#scriptFolders.add(folder);
     const manifests = folders.map((folder) => join(folder, 'package.json'));
-    this.watched.add(manifests, 'data');
+    this.#watched.add(manifests, 'data');
   }
 
   /** A run's temporary copy of a source is new, or lies behind a link. */
   #isLastingSource({ path, stamp, changeMs }: FileStamp): boolean {
     const isNamedSo = scriptName.test(path) || /\.(?:tla|cfg)$/.test(path);
-    if (!isNamedSo || !isProjectFile(path) || !this.watched.isOlderThanRun(changeMs)) return false;
+    if (!isNamedSo || !isProjectFile(path) || !this.#watched.isOlderThanRun(changeMs)) return false;
     return inspect(path, 'presence').stamp === stamp && realpathSync(path) === path;
   }
 }

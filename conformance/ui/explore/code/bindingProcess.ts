@@ -43,13 +43,15 @@ export class BindingProcess implements CodeUnderTest {
   #isClosed = false;
   /** Paths that have failed, and would crash a restarted process too. */
   readonly #failedNodes = new WeakSet<PathNode>();
+  readonly #source: BindingSource;
 
-  constructor(private readonly source: BindingSource) {
+  constructor(source: BindingSource) {
+    this.#source = source;
     this.#host = new HostProcess(source.from);
   }
 
   async load(): Promise<BindingInfo> {
-    const info = await this.#host.request('load', this.source, loadTimeoutMs);
+    const info = await this.#host.request('load', this.#source, loadTimeoutMs);
     this.#stepMs = info.stepMs ?? defaultStepMs;
     return info;
   }
@@ -97,7 +99,7 @@ export class BindingProcess implements CodeUnderTest {
   async #ensureHost(): Promise<HostProcess> {
     if (this.#isClosed) throw new Error('the code was stopped');
     if (!this.#host.hasExited) return this.#host;
-    this.#host = new HostProcess(this.source.from);
+    this.#host = new HostProcess(this.#source.from);
     try {
       await this.load();
       await this.bind(this.#signature!);

@@ -114,13 +114,15 @@ export class CodeRunner implements CodeUnderTest {
   /** The state of the open instance. */
   #position: Position | undefined;
   #isClosed = false;
+  readonly #binding: CodeBinding;
+  readonly #signature: ModelSignature;
+  readonly #options: CodeRunnerOptions;
 
   /** Throws a BindingError if the binding does not fit the spec. */
-  constructor(
-    private readonly binding: CodeBinding,
-    private readonly signature: ModelSignature,
-    private readonly options: CodeRunnerOptions,
-  ) {
+  constructor(binding: CodeBinding, signature: ModelSignature, options: CodeRunnerOptions) {
+    this.#binding = binding;
+    this.#signature = signature;
+    this.#options = options;
     const { values = new ValueTable(), parameterNames = signature.parameterNames } = options;
     const { variables } = signature;
     const { hidden = [] } = binding;
@@ -153,7 +155,7 @@ export class CodeRunner implements CodeUnderTest {
     const steps: CodeStep[] = [];
     for (const label of this.#selectCallsToTry(node, calls)) {
       const call = this.#locator.label(label);
-      this.options.onBeforeCall?.(call);
+      this.#options.onBeforeCall?.(call);
       try {
         for await (const { outcome, row } of this.#tryMoves(position, [label]))
           steps.push({ ...call, action: outcome, state: this.#locator.formatView(row) });
@@ -198,7 +200,7 @@ export class CodeRunner implements CodeUnderTest {
       return parentResult.isIgnored ? parentResult : { result: divergedEarlier };
     const unchanged = { position, result: { state: result.state! } };
     const [from, expected] = [this.#rowOf(node.parent!), this.#rowOf(node)];
-    const isAction = Object.hasOwn(this.signature.parameterNames, node.action ?? '');
+    const isAction = Object.hasOwn(this.#signature.parameterNames, node.action ?? '');
     if (!isAction && this.#equal(from, expected)) return unchanged;
     const label = this.#labelOf(node);
     if (label === undefined) return this.#skip(node);
@@ -264,7 +266,7 @@ export class CodeRunner implements CodeUnderTest {
    * if the binding lists nondeterministic choices for it, one of which could be forbidden.
    */
   #selectCallsToTry(node: PathNode, calls: readonly CandidateCall[]): EdgeLabel[] {
-    const { actions, choices = {} } = this.binding;
+    const { actions, choices = {} } = this.#binding;
     const from = this.#rowOf(node);
     const candidates = calls.flatMap((call) => {
       const base = this.#labelOf(call);
@@ -294,7 +296,7 @@ export class CodeRunner implements CodeUnderTest {
    * returned as it is.
    */
   #completeLabel(label: EdgeLabel, from: Int32Array): { label: EdgeLabel; rows?: Int32Array[] }[] {
-    const { picked } = this.options;
+    const { picked } = this.#options;
     return picked?.hasPicks(label) ? picked.completions(label, from) : [{ label }];
   }
 
@@ -317,7 +319,7 @@ export class CodeRunner implements CodeUnderTest {
   }
 
   async #perform(parent: Position, call: Move['call'], expected?: Int32Array): Promise<Move[]> {
-    await this.options.pause?.();
+    await this.#options.pause?.();
     const results = await this.#withInstance((calls) => calls.results(parent, call, expected));
     const moves = results.map((each) => ({ outcome: call.label.action, ...each, parent, call }));
     this.#position = moves[0] ?? parent;
@@ -375,8 +377,8 @@ export class CodeRunner implements CodeUnderTest {
 
   /** Returns undefined if the binding does not implement the action, or an argument is unknown. */
   #labelOf({ action = '', args }: Call | PathNode): EdgeLabel | undefined {
-    const names = getOwn(this.signature.parameterNames, action);
-    if (names === undefined || this.binding.ignored?.includes(action) === true) return undefined;
+    const names = getOwn(this.#signature.parameterNames, action);
+    if (names === undefined || this.#binding.ignored?.includes(action) === true) return undefined;
     const texts = names.flatMap((name) => args.find((arg) => arg.name === name)?.value ?? []);
     if (texts.length < names.length) return undefined;
     const key = JSON.stringify([action, texts]);
@@ -386,7 +388,7 @@ export class CodeRunner implements CodeUnderTest {
   }
 
   #rowOf({ state }: PathNode): Int32Array {
-    return Int32Array.from(this.signature.variables, (name) => this.#values.parse(state[name]!));
+    return Int32Array.from(this.#signature.variables, (name) => this.#values.parse(state[name]!));
   }
 
   /** Compares two states, ignoring hidden variables. */

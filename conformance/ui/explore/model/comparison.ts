@@ -35,13 +35,17 @@ export class Comparison {
   readonly #results = new Map<TreeNode, ComparisonResult>();
   readonly #forbiddenSteps = new Map<TreeNode, readonly MatchedStep[]>();
   #queue: Promise<unknown> = Promise.resolve();
+  readonly #code: CodeUnderTest;
+  readonly #model: Model;
+  readonly #presenter: Presenter;
+  readonly #allowedSteps: AllowedSteps;
 
-  constructor(
-    private readonly code: CodeUnderTest,
-    private readonly model: Model,
-    private readonly presenter: Presenter,
-    private readonly allowedSteps: AllowedSteps,
-  ) {}
+  constructor(code: CodeUnderTest, model: Model, presenter: Presenter, allowedSteps: AllowedSteps) {
+    this.#code = code;
+    this.#model = model;
+    this.#presenter = presenter;
+    this.#allowedSteps = allowedSteps;
+  }
 
   compareAt(node: TreeNode): Promise<ComparisonResult> {
     return this.#enqueue(async () => {
@@ -70,8 +74,9 @@ export class Comparison {
 
   async #findForbidden(node: TreeNode, calls: readonly CandidateCall[]): Promise<MatchedStep[]> {
     const forbidden = new Map<string, MatchedStep>();
-    for (const codeStep of (await this.code.tryCalls?.(node, this.#callsForBinding(calls))) ?? []) {
-      const pattern = patternOf(this.presenter, codeStep);
+    for (const codeStep of (await this.#code.tryCalls?.(node, this.#callsForBinding(calls))) ??
+      []) {
+      const pattern = patternOf(this.#presenter, codeStep);
       if (codeStep.error === undefined && !this.#forbids(node, pattern)) continue;
       const problem = codeStep.error ?? this.#diagnosis('forbidden', node, pattern);
       const step = stepOutsideSpec(node.step.state, pattern, problem);
@@ -82,13 +87,13 @@ export class Comparison {
 
   /** The distinct calls, with only the arguments that a binding receives. */
   #callsForBinding(calls: readonly CandidateCall[]): CandidateCall[] {
-    const withoutArgs = this.model.actions.map(({ name }): CandidateCall => ({
+    const withoutArgs = this.#model.actions.map(({ name }): CandidateCall => ({
       action: name,
       args: [],
     }));
     const distinct = new Map<string, CandidateCall>();
     for (const { action, args, isEnabled = false } of [...calls, ...withoutArgs]) {
-      const names = this.model.data.parameterNames[action];
+      const names = this.#model.data.parameterNames[action];
       if (names === undefined) continue;
       const call = { action, args: args.filter(({ name }) => names.includes(name)) };
       const key = JSON.stringify(call);
@@ -100,17 +105,17 @@ export class Comparison {
 
   async #compare(node: TreeNode): Promise<ComparisonResult> {
     try {
-      const { actualAction, initial = [], ...code } = await this.code.runTo(node);
+      const { actualAction, initial = [], ...code } = await this.#code.runTo(node);
       const { parent, step } = node;
       const { state } = code;
       if (state === undefined) return { code };
-      const call = this.allowedSteps.callOf(step);
+      const call = this.#allowedSteps.callOf(step);
       const action = parent && (actualAction || step.action);
-      const codeStep = { ...call, action, state: this.presenter.parseState(state) };
+      const codeStep = { ...call, action, state: this.#presenter.parseState(state) };
       const modelState = this.#referenceState(node, codeStep, state);
-      const differences = this.presenter.differences(state, modelState ?? step.state);
+      const differences = this.#presenter.differences(state, modelState ?? step.state);
       const comparison = { code, differences, ...(modelState && { modelState }) };
-      if (this.allowedSteps.allowsDivergence(node, actualAction, codeStep.state)) {
+      if (this.#allowedSteps.allowsDivergence(node, actualAction, codeStep.state)) {
         const divergence = actualAction === false ? 'refuses this step' : 'takes another step';
         return { code: { state, note: `the code ${divergence}, which the spec allows` } };
       }
@@ -138,7 +143,7 @@ export class Comparison {
 
   /** Whether the spec forbids the step. False if a limit or an error prevents a decision. */
   #forbids(from: TreeNode | undefined, pattern: Pattern): boolean {
-    const { steps, incompleteReason } = this.allowedSteps.stepsMatching(from, pattern);
+    const { steps, incompleteReason } = this.#allowedSteps.stepsMatching(from, pattern);
     return steps.length === 0 && incompleteReason === undefined;
   }
 
@@ -163,7 +168,7 @@ export class Comparison {
       return missingStep({ values }, label, kind === 'missing' ? [row] : []).summary;
     const isEnabled = !this.#forbids(from, { ...step, state: [] });
     const isStateUnchanged =
-      this.code.running !== undefined &&
+      this.#code.running !== undefined &&
       step.state.every(
         (value, i) => value === undefined || isSameValue(value, from.step.state[i]!),
       );
@@ -177,7 +182,7 @@ export class Comparison {
 
   #describeExtraInitialState(states: readonly StateText[]): string | undefined {
     const extra = states.find((state) =>
-      this.#forbids(undefined, patternOf(this.presenter, { state })),
+      this.#forbids(undefined, patternOf(this.#presenter, { state })),
     );
     const values = Object.entries(extra ?? {}).map(([name, value]) => `${name} = ${value}`);
     return extra && `${extraInitialState}: ${values.join(', ')}`;
@@ -194,14 +199,14 @@ export class Comparison {
     state: StateText,
   ): State | undefined {
     if (!step.problem || (label && !parent)) return undefined;
-    const exact = this.allowedSteps.stepsMatching(parent, codeStep);
+    const exact = this.#allowedSteps.stepsMatching(parent, codeStep);
     if (exact.incompleteReason !== undefined) return undefined;
     const { steps } =
       exact.steps.length > 0
         ? exact
-        : this.allowedSteps.stepsMatching(parent, this.allowedSteps.callOf(step));
+        : this.#allowedSteps.stepsMatching(parent, this.#allowedSteps.callOf(step));
     const distance = (each: MatchedStep): number =>
-      this.presenter.differences(state, each.state)?.parts.length ?? 0;
+      this.#presenter.differences(state, each.state)?.parts.length ?? 0;
     return (steps.toSorted((a, b) => distance(a) - distance(b))[0] ?? parent?.step)?.state;
   }
 

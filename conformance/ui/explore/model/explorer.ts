@@ -93,8 +93,10 @@ export class Explorer implements ExplorerApi {
   readonly #lassos = new Map<NodeId, ExplorerPath['lasso']>();
   readonly #failureEnds = new Set<TreeNode>();
   #search: { readonly request: string; readonly run: ExplorerSearch } | undefined;
+  readonly #options: ExplorerOptions;
 
-  constructor(private readonly options: ExplorerOptions) {
+  constructor(options: ExplorerOptions) {
+    this.#options = options;
     this.#model = new Model(options.model);
     this.#presenter = new Presenter(this.#model.data.variables, this.#model.data.pickedFrom);
     this.#tree = new Tree(this.#presenter);
@@ -114,7 +116,7 @@ export class Explorer implements ExplorerApi {
   }
 
   async overview(_request?: Request<'overview'>): Promise<Overview> {
-    const { title, sources, watches = [], scenarios = [], code, compile } = this.options;
+    const { title, sources, watches = [], scenarios = [], code, compile } = this.#options;
     const { variables, expressions } = this.#model.data;
     return {
       title,
@@ -134,7 +136,7 @@ export class Explorer implements ExplorerApi {
   }
 
   async scenario({ index }: Request<'scenario'>): Promise<ExplorerPath> {
-    const scenario = this.options.scenarios?.[index];
+    const scenario = this.#options.scenarios?.[index];
     if (scenario === undefined) throw new Error(`There is no scenario ${index}.`);
     return this.importPath(scenario);
   }
@@ -262,7 +264,7 @@ export class Explorer implements ExplorerApi {
     const start = node?.step.state;
     const goal = text === undefined ? undefined : await this.#expressions.get(text);
     const request = JSON.stringify([from, text]);
-    const { statesMax = 1_000_000, code } = this.options;
+    const { statesMax = 1_000_000, code } = this.#options;
     const before = node?.parent?.step.state;
     const checksStartStep = !goal && (before !== undefined || !node?.step.isOutsideSpec);
     if (this.#search?.request !== request)
@@ -318,8 +320,8 @@ export class Explorer implements ExplorerApi {
       );
     return pathItf(path, {
       variables: this.#model.data.variables,
-      title: this.options.title,
-      model: this.options.savedAs,
+      title: this.#options.title,
+      model: this.#options.savedAs,
       allowed: this.#allowedSteps,
       lasso: this.#lassos.get(node),
     });
@@ -413,7 +415,7 @@ export class Explorer implements ExplorerApi {
       );
       return step ? this.#tree.add(parent, step) : (error ?? notAllowedMessage);
     }
-    for (const scenario of this.options.scenarios ?? []) this.#import(scenario);
+    for (const scenario of this.#options.scenarios ?? []) this.#import(scenario);
     const imported = this.#tree.child(parent, key);
     if (imported !== undefined || parent === undefined) return imported ?? notAllowedMessage;
     const forbidden = await this.#forbiddenSteps(parent, this.#surveyActions(parent.step.state));
@@ -496,7 +498,7 @@ export class Explorer implements ExplorerApi {
       return undefined;
     const spans = falseGuardsOf(this.#model, this.#presenter, parent.step.state, { action, args });
     const guards = spans.map((span) => {
-      const lines = sourceLines(this.options.sources[span.module] ?? '');
+      const lines = sourceLines(this.#options.sources[span.module] ?? '');
       return { span, text: guardText(lines, span) };
     });
     return guards.length === 0 ? undefined : guards;

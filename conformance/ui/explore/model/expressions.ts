@@ -12,11 +12,12 @@ export class Expressions {
    * runs SANY.
    */
   readonly #compiling = new Map<string, Promise<void>>();
+  readonly #model: Model;
+  readonly #compile: Compile | undefined;
 
-  constructor(
-    private readonly model: Model,
-    private readonly compile: Compile | undefined,
-  ) {
+  constructor(model: Model, compile: Compile | undefined) {
+    this.#model = model;
+    this.#compile = compile;
     for (const entry of model.data.expressions)
       this.#compiled.set(entry.name, {
         isAction: entry.isAction,
@@ -25,21 +26,21 @@ export class Expressions {
   }
 
   add(batch: Compiled): void {
-    for (const [text, expression] of expressionsOf(batch, this.model.data.variables))
+    for (const [text, expression] of expressionsOf(batch, this.#model.data.variables))
       this.#compiled.set(text, expression);
   }
 
   async get(text: string): Promise<Expression> {
     const ready = this.#compiled.get(text.trim());
     if (ready !== undefined) return ready;
-    if (this.compile === undefined)
+    if (this.#compile === undefined)
       throw new Error(
         'An offline page evaluates only variables and state definitions, by name. Run bisim explore for other expressions.',
       );
     if (!this.#compiling.has(text))
       this.#compiling.set(
         text,
-        this.compile([text]).then((batch) => this.add(batch)),
+        this.#compile([text]).then((batch) => this.add(batch)),
       );
     await this.#compiling.get(text);
     return this.#compiled.get(text.trim())!;

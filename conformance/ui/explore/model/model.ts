@@ -122,11 +122,13 @@ export class Trail implements ActionListener {
   #args: LazyArguments = [];
   /** The length of `picked` before each conjunct that holds. */
   readonly #pickedCounts: number[] = [];
+  readonly #attemptsMax: number;
 
   /**
    * Conjuncts are recorded for at most `attemptsMax` lists of arguments, and by default for none.
    */
-  constructor(private readonly attemptsMax = 0) {
+  constructor(attemptsMax = 0) {
+    this.#attemptsMax = attemptsMax;
     if (attemptsMax > 0) this.current = this.enclosing;
   }
 
@@ -146,14 +148,14 @@ export class Trail implements ActionListener {
   enterAction(args: LazyArguments): void {
     this.#args = args;
     this.current = undefined;
-    if (this.attempts.length >= this.attemptsMax) return;
+    if (this.attempts.length >= this.#attemptsMax) return;
     this.current = new Attempt();
     this.current.args = this.args;
     this.attempts.push(this.current);
   }
 
   leaveAction(): void {
-    if (this.attemptsMax > 0) this.current = this.enclosing;
+    if (this.#attemptsMax > 0) this.current = this.enclosing;
   }
 
   enter(conjunct: number, _next: unknown, bound?: BoundValues): void {

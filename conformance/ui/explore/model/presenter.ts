@@ -86,14 +86,16 @@ export class Presenter {
   #cache = new TextCache();
   #processIdKind: ProcessIdKind | undefined;
   #processes: ReadonlySet<string> = new Set();
+  readonly #variables: readonly string[];
+  /**
+   * The variables from which some action picks an element with `\E`, such as a set of messages.
+   */
+  readonly #pickedFrom: readonly string[];
 
-  constructor(
-    private readonly variables: readonly string[],
-    /**
-     * The variables from which some action picks an element with `\E`, such as a set of messages.
-     */
-    private readonly pickedFrom: readonly string[],
-  ) {}
+  constructor(variables: readonly string[], pickedFrom: readonly string[]) {
+    this.#variables = variables;
+    this.#pickedFrom = pickedFrom;
+  }
 
   /**
    * Decides once which action arguments name a process, so that the trace diagram has the same
@@ -143,7 +145,7 @@ export class Presenter {
   }
 
   parseState(state: StateText): PartialState {
-    return this.variables.map((name) =>
+    return this.#variables.map((name) =>
       Object.hasOwn(state, name) ? this.parse(state[name]!) : undefined,
     );
   }
@@ -153,7 +155,7 @@ export class Presenter {
   }
 
   state(state: State, columns: readonly number[] = [...state.keys()]): StateText {
-    return Object.fromEntries(columns.map((i) => [this.variables[i]!, this.text(state[i]!)]));
+    return Object.fromEntries(columns.map((i) => [this.#variables[i]!, this.text(state[i]!)]));
   }
 
   step(from: State | undefined, step: ExplorerStep): StepView {
@@ -187,7 +189,7 @@ export class Presenter {
       changes: _changes,
       ...view
     } = this.#describe(before, { ...step, state }, changed);
-    return { ...view, changed: changed.map((i) => this.variables[i]!) };
+    return { ...view, changed: changed.map((i) => this.#variables[i]!) };
   }
 
   /**
@@ -195,7 +197,7 @@ export class Presenter {
    * every variable that the code has.
    */
   differences(code: StateText, model: State): Differences | undefined {
-    const { variables } = this;
+    const variables = this.#variables;
     const columns = Int32Array.from(variables.keys()).filter(
       (i) => Object.hasOwn(code, variables[i]!) && code[variables[i]!] !== this.text(model[i]!),
     );
@@ -259,8 +261,8 @@ export class Presenter {
    * picked, it was dropped, not received.
    */
   #isInPickedSet(from: State | undefined, message: string): boolean {
-    return this.pickedFrom.some((name) => {
-      const set = from?.[this.variables.indexOf(name)];
+    return this.#pickedFrom.some((name) => {
+      const set = from?.[this.#variables.indexOf(name)];
       return set instanceof SetValue && set.find(this.parse(message)) >= 0;
     });
   }

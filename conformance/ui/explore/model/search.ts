@@ -50,11 +50,12 @@ export class ExplorerSearch {
   /** The state being expanded, and the successor being checked. */
   #current = noState;
   #successor: State | undefined;
+  readonly #model: Model;
+  readonly #options: SearchOptions;
 
-  constructor(
-    private readonly model: Model,
-    private readonly options: SearchOptions,
-  ) {
+  constructor(model: Model, options: SearchOptions) {
+    this.#model = model;
+    this.#options = options;
     this.#table = new StateTable(model.data.variables.length);
   }
 
@@ -73,18 +74,18 @@ export class ExplorerSearch {
       });
     } catch (error) {
       const message = evaluationError(error);
-      if (error instanceof EvaluationError && this.options.goal === undefined)
+      if (error instanceof EvaluationError && this.#options.goal === undefined)
         return this.#foundOutcome(`The spec cannot be evaluated here: ${message}.`);
       return { status: 'limit', note: `The search stopped: ${message}.` };
     }
   }
 
   *#run(): Generator<undefined, SearchOutcome> {
-    const { start, before, checksStartStep, goal } = this.options;
+    const { start, before, checksStartStep, goal } = this.#options;
     if (start !== undefined) {
       this.#add(start);
       this.#current = 0;
-      this.#liftedConstraints = this.model.falseConstraints(undefined, start);
+      this.#liftedConstraints = this.#model.falseConstraints(undefined, start);
       const finding =
         this.#checkState(start) ?? (checksStartStep ? this.#checkStep(before, start) : undefined);
       if (finding !== undefined) return this.#foundOutcome(finding);
@@ -93,15 +94,15 @@ export class ExplorerSearch {
       const from = this.#current === noState ? undefined : this.#read(this.#current);
       const { successors, isComplete } = this.#expand(from);
       const isDeadlock = from !== undefined && isComplete && successors.length === 0;
-      if (isDeadlock && goal === undefined && this.model.data.checksDeadlock)
+      if (isDeadlock && goal === undefined && this.#model.data.checksDeadlock)
         return this.#foundOutcome('Deadlock: no action is enabled.');
       yield;
       for (this.#successor of successors) {
         const finding = this.#visit(from, this.#successor);
         if (finding !== undefined) return this.#foundOutcome(finding);
-        if (this.stateCount > this.options.statesMax) {
+        if (this.stateCount > this.#options.statesMax) {
           this.#incompleteReasons.add(
-            `its limit of ${this.options.statesMax.toLocaleString('en')} states`,
+            `its limit of ${this.#options.statesMax.toLocaleString('en')} states`,
           );
           return this.#notFoundOutcome();
         }
@@ -119,9 +120,9 @@ export class ExplorerSearch {
   #expand(from: State | undefined): { successors: State[]; isComplete: boolean } {
     const successors: State[] = [];
     try {
-      const isComplete = this.model.eachState(
+      const isComplete = this.#model.eachState(
         from,
-        (state) => successors.push(state) <= this.options.statesMax,
+        (state) => successors.push(state) <= this.#options.statesMax,
       );
       return { successors, isComplete };
     } catch (error) {
@@ -132,7 +133,7 @@ export class ExplorerSearch {
 
   /** As in TLC, a state that violates a constraint is checked but not expanded. */
   #visit(from: State | undefined, state: State): string | undefined {
-    const violatedConstraint = this.model
+    const violatedConstraint = this.#model
       .falseConstraints(from, state)
       .find((each) => !this.#liftedConstraints.includes(each))?.name;
     if (violatedConstraint !== undefined)
@@ -142,20 +143,20 @@ export class ExplorerSearch {
   }
 
   #checkState(state: State): string | undefined {
-    const { goal } = this.options;
+    const { goal } = this.#options;
     if (goal !== undefined)
       return !goal.isAction && truth(goal.value(undefined, state)) ? 'The goal holds.' : undefined;
-    const name = this.#firstFalse(this.model.data.invariants, undefined, state);
+    const name = this.#firstFalse(this.#model.data.invariants, undefined, state);
     return name && `${name} is violated.`;
   }
 
   #checkStep(from: State | undefined, state: State): string | undefined {
-    const { goal } = this.options;
+    const { goal } = this.#options;
     if (goal !== undefined)
       return goal.isAction && from && truth(goal.value(from, state))
         ? 'The goal holds.'
         : undefined;
-    const name = this.#firstFalse(this.model.propertiesAfter(from), from, state);
+    const name = this.#firstFalse(this.#model.propertiesAfter(from), from, state);
     return name && `${name} is violated.`;
   }
 
@@ -164,7 +165,7 @@ export class ExplorerSearch {
     from: State | undefined,
     state: State,
   ): string | undefined {
-    return formulas.find((formula) => !this.model.holds(formula, from, state))?.name;
+    return formulas.find((formula) => !this.#model.holds(formula, from, state))?.name;
   }
 
   #add(state: State): boolean {
@@ -182,8 +183,8 @@ export class ExplorerSearch {
   #foundOutcome(finding: string): SearchOutcome {
     const path = this.#successor === undefined ? [] : [this.#successor];
     for (let at = this.#current; at !== noState; at = this.#parents[at]!) path.push(this.#read(at));
-    if (this.options.start !== undefined) path.pop();
-    const { restriction } = this.model.data;
+    if (this.#options.start !== undefined) path.pop();
+    const { restriction } = this.#model.data;
     const caveat = restriction
       ? ` The conjunct of the specification at ${lineText(restriction)} was not applied.`
       : '';
@@ -202,14 +203,14 @@ export class ExplorerSearch {
   }
 
   #notFoundOutcome(): SearchOutcome {
-    const { temporalProperties, checksDeadlock, invariants } = this.model.data;
+    const { temporalProperties, checksDeadlock, invariants } = this.#model.data;
     const isBounded = this.#incompleteReasons.size > 0;
     const notes = isBounded
       ? [`The search was bounded by ${[...this.#incompleteReasons].join(' and ')}.`]
       : [];
     notes.push(...this.#liftedNotes());
     if (this.stateCount === 0 && !isBounded) notes.push('The spec has no initial state.');
-    if (this.options.goal === undefined) {
+    if (this.#options.goal === undefined) {
       if (invariants.length === 0) notes.push('The cfg has no invariant.');
       const unchecked = [...temporalProperties, ...(checksDeadlock ? [] : ['deadlock'])];
       if (unchecked.length > 0) notes.push(`Not checked: ${unchecked.join(', ')}.`);

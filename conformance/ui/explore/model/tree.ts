@@ -57,8 +57,11 @@ export class TreeNode implements PathNode {
 export class Tree {
   readonly #nodes: TreeNode[] = [];
   readonly #children = new Map<string, TreeNode>();
+  readonly #presenter: Presenter;
 
-  constructor(private readonly presenter: Presenter) {}
+  constructor(presenter: Presenter) {
+    this.#presenter = presenter;
+  }
 
   node(id: NodeId): TreeNode | undefined {
     const node = this.#nodes[id - 1];
@@ -71,7 +74,7 @@ export class Tree {
   }
 
   add(parent: TreeNode | undefined, step: MatchedStep): TreeNode {
-    const node = new TreeNode(this.#nodes.length + 1, parent, step, this.presenter);
+    const node = new TreeNode(this.#nodes.length + 1, parent, step, this.#presenter);
     const existing = this.child(parent, node.key);
     if (existing !== undefined) return existing;
     this.#nodes.push(node);

@@ -68,39 +68,39 @@ const startsWith = (steps: KnownBranch['steps'], prefix: KnownBranch['steps']): 
 
 export class Navigation {
   readonly api: ExplorerApi;
-  private readonly onChange: (state: NavigationState) => void;
-  private readonly history = new BrowserHistory();
-  private state: NavigationState = {};
-  private queue = Promise.resolve();
+  readonly #onChange: (state: NavigationState) => void;
+  readonly #history = new BrowserHistory();
+  #state: NavigationState = {};
+  #queue = Promise.resolve();
   /** The step that queued moves lead to, so that holding a key skips the intermediate states. */
-  private target: number | undefined;
+  #target: number | undefined;
 
   constructor(api: ExplorerApi, onChange: (state: NavigationState) => void) {
     this.api = api;
-    this.onChange = onChange;
+    this.#onChange = onChange;
   }
 
   /** Opens the browser's current entry, or else the first scenario, or else the start. */
   open(): void {
-    const stored = this.history.arrive();
+    const stored = this.#history.arrive();
     const linked = parseFragment(window.location.hash);
-    this.enqueue(async () => {
+    this.#enqueue(async () => {
       const { scenarios } = await this.api.overview({});
       const { route, current } = linked ?? {
         route: { scenario: scenarios.length > 0 ? 0 : undefined, keys: [] },
         current: Infinity,
       };
       try {
-        await this.load(route, current, stored?.branch, stored?.branches);
+        await this.#load(route, current, stored?.branch, stored?.branches);
       } catch (error) {
-        if (this.state.snapshot === undefined) await this.load({ keys: [] }, Infinity);
+        if (this.#state.snapshot === undefined) await this.#load({ keys: [] }, Infinity);
         throw error;
       }
     });
   }
 
   openScenario(scenario: number): void {
-    this.undoable(() => this.load({ scenario, keys: [] }, Infinity));
+    this.#undoable(() => this.#load({ scenario, keys: [] }, Infinity));
   }
 
   /** Follows the server's reloads for as long as the page is open. */
@@ -113,53 +113,53 @@ export class Navigation {
             ? { wait: { revision: latestOverview.revision, error: latestOverview.error } }
             : {},
         );
-        if (this.state.isDisconnected) this.update({ isDisconnected: false });
-        await this.queue;
-        const shownOverview = this.state.snapshot?.overview;
+        if (this.#state.isDisconnected) this.#update({ isDisconnected: false });
+        await this.#queue;
+        const shownOverview = this.#state.snapshot?.overview;
         if (
           latestOverview.revision !== shownOverview?.revision ||
           latestOverview.error !== shownOverview.error
         )
-          this.reload();
+          this.#reload();
       } catch {
         latestOverview = undefined;
-        this.update({ isDisconnected: true });
+        this.#update({ isDisconnected: true });
         await pause(retryMs);
       }
     }
   }
 
   readonly move = (distance: number): void => {
-    const from = this.target ?? this.state.snapshot?.current ?? 0;
+    const from = this.#target ?? this.#state.snapshot?.current ?? 0;
     this.goTo(distance === -1 ? from - 1 : Math.max(0, from + distance));
   };
 
   readonly goTo = (step: number): void => {
-    const last = (this.state.snapshot?.branch.steps.length ?? 0) - 1;
+    const last = (this.#state.snapshot?.branch.steps.length ?? 0) - 1;
     const current = Math.max(-1, Math.min(last, step));
-    this.target = current;
-    this.withSnapshot(async (snapshot) => {
-      if (this.target !== current) return;
+    this.#target = current;
+    this.#withSnapshot(async (snapshot) => {
+      if (this.#target !== current) return;
       try {
-        if (current !== snapshot.current) await this.show({ ...snapshot, current });
+        if (current !== snapshot.current) await this.#show({ ...snapshot, current });
       } finally {
-        if (this.target === current) this.target = undefined;
+        if (this.#target === current) this.#target = undefined;
       }
     });
   };
 
   /** Takes a step. Ignored if the user has left `from` meanwhile. */
   take(from: NodeId, key: StepKey): void {
-    this.undoable(async (snapshot) => {
-      if (snapshot.node === from) await this.takeStep(snapshot, key);
+    this.#undoable(async (snapshot) => {
+      if (snapshot.node === from) await this.#takeStep(snapshot, key);
     });
   }
 
   /** Opens the result of a search that began at `start`. */
   append(start: Snapshot, path: ExplorerPath): void {
-    this.undoable(async (snapshot) => {
+    this.#undoable(async (snapshot) => {
       if (snapshot.overview.revision === start.overview.revision)
-        await this.extend(
+        await this.#extend(
           { ...start, overview: snapshot.overview, branches: snapshot.branches },
           path,
         );
@@ -167,52 +167,52 @@ export class Navigation {
   }
 
   switchBranch(index: number): void {
-    this.undoable(async ({ branches }) => {
+    this.#undoable(async ({ branches }) => {
       const branch = branches[index];
-      if (branch) await this.load(branch.route, Infinity, branch);
+      if (branch) await this.#load(branch.route, Infinity, branch);
     });
   }
 
   turnPage(action: string, offset: number): void {
-    this.withSnapshot(async (snapshot) => {
-      const page = await this.page(snapshot.node, action, offset, pageSize);
-      this.update({
+    this.#withSnapshot(async (snapshot) => {
+      const page = await this.#page(snapshot.node, action, offset, pageSize);
+      this.#update({
         snapshot: { ...snapshot, successors: new Map(snapshot.successors).set(action, page) },
       });
     });
   }
 
-  private update(change: NavigationState): void {
-    this.state = { ...this.state, ...change };
-    this.onChange(this.state);
+  #update(change: NavigationState): void {
+    this.#state = { ...this.#state, ...change };
+    this.#onChange(this.#state);
   }
 
-  private enqueue(operation: () => Promise<void>, entry: 'push' | 'replace' = 'replace'): void {
-    this.queue = this.queue.then(async () => {
-      const before = this.state.snapshot;
-      const timer = setTimeout(() => this.update({ isBusy: true }), busyAfterMs);
+  #enqueue(operation: () => Promise<void>, entry: 'push' | 'replace' = 'replace'): void {
+    this.#queue = this.#queue.then(async () => {
+      const before = this.#state.snapshot;
+      const timer = setTimeout(() => this.#update({ isBusy: true }), busyAfterMs);
       const error = await operation().then(() => undefined, messageOf);
       clearTimeout(timer);
-      const after = this.state.snapshot;
-      if (after !== undefined && after !== before) this.history[entry](after);
-      this.update({ isBusy: false, error });
+      const after = this.#state.snapshot;
+      if (after !== undefined && after !== before) this.#history[entry](after);
+      this.#update({ isBusy: false, error });
     });
   }
 
-  private withSnapshot(operation: SnapshotOperation, entry?: 'push'): void {
-    this.enqueue(async () => {
-      if (this.state.snapshot) await operation(this.state.snapshot);
+  #withSnapshot(operation: SnapshotOperation, entry?: 'push'): void {
+    this.#enqueue(async () => {
+      if (this.#state.snapshot) await operation(this.#state.snapshot);
     }, entry);
   }
 
   /** Runs an operation that the browser's Back undoes. */
-  private undoable(operation: SnapshotOperation): void {
-    this.withSnapshot(operation, 'push');
+  #undoable(operation: SnapshotOperation): void {
+    this.#withSnapshot(operation, 'push');
   }
 
-  private reload(): void {
-    if (this.state.snapshot === undefined) return this.open();
-    this.withSnapshot(async (snapshot) => {
+  #reload(): void {
+    if (this.#state.snapshot === undefined) return this.open();
+    this.#withSnapshot(async (snapshot) => {
       const { branch, current } = snapshot;
       const overview = await this.api.overview({});
       // The server holds one model at a time. If this tab reopened its own scenario automatically,
@@ -222,9 +222,9 @@ export class Navigation {
           'Another tab opened a different scenario. Reload this page to continue here.',
         );
       if (overview.revision === snapshot.overview.revision)
-        this.update({ snapshot: { ...snapshot, overview } });
+        this.#update({ snapshot: { ...snapshot, overview } });
       else
-        await this.load(
+        await this.#load(
           branch.route,
           current === branch.steps.length - 1 ? Infinity : current,
           branch,
@@ -233,11 +233,11 @@ export class Navigation {
   }
 
   /** Resolves a route in the current model. The result replaces `outdated`, or is a new branch. */
-  private async load(
+  async #load(
     route: Route,
     current: number,
     outdated?: KnownBranch,
-    knownBranches = this.state.snapshot?.branches ?? [],
+    knownBranches = this.#state.snapshot?.branches ?? [],
   ): Promise<void> {
     const { scenario: index, from, keys } = route;
     const scenario = index === undefined ? { steps: [] } : await this.api.scenario({ index });
@@ -264,31 +264,31 @@ export class Navigation {
     const branches = replaced
       ? knownBranches.with(knownBranches.indexOf(replaced), branch)
       : [...knownBranches, branch];
-    const snapshot = await this.show({ overview, branches, branch, current });
+    const snapshot = await this.#show({ overview, branches, branch, current });
     // An empty path advances automatically if the model has only one initial state.
     if (index !== undefined || keys.length > 0) return;
     const [firstInitialState, secondInitialState] = [...snapshot.successors.values()].flatMap(
       ({ items }) => items,
     );
     if (firstInitialState && !secondInitialState)
-      await this.takeStep(snapshot, firstInitialState.key);
+      await this.#takeStep(snapshot, firstInitialState.key);
   }
 
-  private async takeStep(snapshot: Snapshot, key: StepKey): Promise<void> {
+  async #takeStep(snapshot: Snapshot, key: StepKey): Promise<void> {
     const { view, ...path } = await this.api.follow({
       from: snapshot.node,
       keys: [key],
       limit: firstPageSize,
     });
     if (path.steps.length === 0) throw new Error(path.note ?? 'This step is no longer possible.');
-    await this.extend(snapshot, path, view);
+    await this.#extend(snapshot, path, view);
   }
 
   /**
    * Adds a path after the current step: along an existing branch, at the end of this one, or as a
    * new one.
    */
-  private async extend(position: Position, path: ExplorerPath, view?: NodeView): Promise<void> {
+  async #extend(position: Position, path: ExplorerPath, view?: NodeView): Promise<void> {
     const { overview, branches, branch: oldBranch } = position;
     const prefixLength = position.current + 1;
     const steps = [...oldBranch.steps.slice(0, prefixLength), ...path.steps];
@@ -296,13 +296,13 @@ export class Navigation {
     const { scenario } = oldBranch.route;
     const index = branches.indexOf(oldBranch);
     if (index >= 0 && startsWith(oldBranch.steps, steps)) {
-      await this.show({ ...position, current }, view);
+      await this.#show({ ...position, current }, view);
       return;
     }
     const existingBranch = branches.find(
       (other) => other.route.scenario === scenario && startsWith(other.steps, steps),
     );
-    if (existingBranch) return this.load(existingBranch.route, current, existingBranch);
+    if (existingBranch) return this.#load(existingBranch.route, current, existingBranch);
 
     const scenarioSteps = Math.min(prefixLength, oldBranch.scenarioSteps);
     const keys = steps.slice(scenarioSteps).map(({ key }) => key);
@@ -315,7 +315,7 @@ export class Navigation {
       scenarioSteps,
       forkIndex: isAtEnd ? oldBranch.forkIndex : prefixLength,
     };
-    await this.show(
+    await this.#show(
       {
         overview,
         branches: isAtEnd ? branches.with(index, branch) : [...branches, branch],
@@ -326,21 +326,23 @@ export class Navigation {
     );
   }
 
-  private async show(position: Position, knownView?: NodeView): Promise<Snapshot> {
+  async #show(position: Position, knownView?: NodeView): Promise<Snapshot> {
     const { overview, branch } = position;
     const current = Math.min(position.current, branch.steps.length - 1);
     const node = branch.steps[current]?.node ?? root;
     const parent = branch.steps[current - 1]?.node;
     // The parent is requested first, because going back would restart a live instance of the code.
-    const previous = parent === undefined ? undefined : await this.view(parent, overview);
-    const view = knownView ?? (await this.view(node, overview));
+    const previous = parent === undefined ? undefined : await this.#view(parent, overview);
+    const view = knownView ?? (await this.#view(node, overview));
     const pages = view.actions
       .filter(({ isEnabled }) => isEnabled)
       .map(
         async ({ name, firstPage }) =>
           [
             name,
-            firstPage ? { ...firstPage, offset: 0 } : await this.page(node, name, 0, firstPageSize),
+            firstPage
+              ? { ...firstPage, offset: 0 }
+              : await this.#page(node, name, 0, firstPageSize),
           ] as const,
       );
     const snapshot = {
@@ -351,12 +353,12 @@ export class Navigation {
       previous,
       successors: new Map(await Promise.all(pages)),
     };
-    this.update({ snapshot });
+    this.#update({ snapshot });
     return snapshot;
   }
 
-  private async view(node: NodeId, { revision }: Overview): Promise<NodeView> {
-    const shownSnapshot = this.state.snapshot;
+  async #view(node: NodeId, { revision }: Overview): Promise<NodeView> {
+    const shownSnapshot = this.#state.snapshot;
     if (shownSnapshot?.overview.revision === revision) {
       if (shownSnapshot.node === node) return shownSnapshot.view;
       if (
@@ -368,12 +370,7 @@ export class Navigation {
     return this.api.view({ node, limit: firstPageSize });
   }
 
-  private async page(
-    node: NodeId,
-    action: string,
-    offset: number,
-    limit: number,
-  ): Promise<SuccessorPage> {
+  async #page(node: NodeId, action: string, offset: number, limit: number): Promise<SuccessorPage> {
     try {
       return { ...(await this.api.successors({ node, action, offset, limit })), offset };
     } catch (error) {

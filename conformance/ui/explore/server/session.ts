@@ -68,8 +68,10 @@ export class Session implements ExplorerApi {
   #pollTimer: NodeJS.Timeout | undefined;
   readonly #longPollWaiters = new Set<() => void>();
   readonly #closeController = new AbortController();
+  readonly #options: SessionOptions;
 
-  private constructor(private readonly options: SessionOptions) {
+  private constructor(options: SessionOptions) {
+    this.#options = options;
     this.#scenario = options.scenarios[0];
   }
 
@@ -94,19 +96,19 @@ export class Session implements ExplorerApi {
     if (wait?.revision === this.#current.number && wait.error === this.#loadError)
       await this.#waitForChange();
     const [{ explorer, number }, error] = [this.#current, this.#loadError];
-    const scenarios = this.options.scenarios.map(({ title, description, schedule }) => ({
+    const scenarios = this.#options.scenarios.map(({ title, description, schedule }) => ({
       title,
       description,
       schedule,
     }));
     const overview = await explorer.overview();
     const watches = [...new Set([...overview.watches, ...(this.#scenario?.watches ?? [])])];
-    const scenario = this.#scenario && this.options.scenarios.indexOf(this.#scenario);
+    const scenario = this.#scenario && this.#options.scenarios.indexOf(this.#scenario);
     return { ...overview, revision: number, error, scenarios, scenario, watches };
   }
 
   async scenario({ index }: Request<'scenario'>): Promise<ExplorerPath> {
-    const scenario = this.options.scenarios[index];
+    const scenario = this.#options.scenarios[index];
     if (scenario === undefined) throw new Error(`There is no scenario ${index + 1}.`);
     return this.#enqueueLoad(async () => {
       if (!haveSameModel(scenario, this.#scenario))
@@ -118,11 +120,11 @@ export class Session implements ExplorerApi {
 
   rerun({ index }: Request<'rerun'>): Promise<Rerun> {
     return this.#withRevision(async ({ explorer, model, reruns, stopReruns: { signal } }) => {
-      const scenario = this.options.scenarios[index];
+      const scenario = this.#options.scenarios[index];
       if (scenario?.schedule === undefined || !haveSameModel(scenario, this.#scenario))
         throw new Error(`Scenario ${index + 1} is not open, or has no schedule.`);
       if (model.binding === undefined) return explorer.rerun({ index });
-      const { jar } = this.options;
+      const { jar } = this.#options;
       if (!reruns.has(index))
         reruns.set(index, rerunSchedule(scenario.schedule, model, { signal, jar }));
       return reruns.get(index)!;
@@ -173,7 +175,7 @@ export class Session implements ExplorerApi {
   }
 
   save(request: Request<'save'>): ReturnType<ExplorerApi['save']> {
-    const { cwd } = this.options;
+    const { cwd } = this.#options;
     return this.#withRevision(({ explorer, model }) =>
       savePath({ ...request, node: this.#localId(request.node) }, { explorer, model, cwd }),
     );
@@ -209,12 +211,12 @@ export class Session implements ExplorerApi {
     scenario: Scenario | undefined,
     watched: WatchedFiles,
   ): Promise<Revision> {
-    const model = await openModel((scenario ?? this.options).target, {
-      ...this.options,
-      signal: AbortSignal.any([this.options.signal, this.#closeController.signal]),
+    const model = await openModel((scenario ?? this.#options).target, {
+      ...this.#options,
+      signal: AbortSignal.any([this.#options.signal, this.#closeController.signal]),
       onFiles: (files) => watched.add(files),
     });
-    const scenarios = this.options.scenarios.filter((each) => haveSameModel(each, scenario));
+    const scenarios = this.#options.scenarios.filter((each) => haveSameModel(each, scenario));
     const explorer = new Explorer({
       ...model.loaded,
       title: model.title,
@@ -255,7 +257,7 @@ export class Session implements ExplorerApi {
       this.#loadError = errorText(error);
       this.#wakeLongPolls();
     }
-    if (!this.#closeController.signal.aborted) this.options.onReload?.(this.#loadError);
+    if (!this.#closeController.signal.aborted) this.#options.onReload?.(this.#loadError);
   }
 
   #enqueueLoad<T>(work: () => Promise<T>): Promise<T> {

@@ -183,7 +183,7 @@ export class CommandLog {
   }
 
   // With a `#` name, the compiled class would initialize `empty` through an alias that is still unset.
-  private dropPrefix(truncated: number, base: number): CommandLog {
+  dropPrefix(truncated: number, base: number): CommandLog {
     const stored = this.#shared.slice(base - this.base, this.length - this.base);
     return new CommandLog(stored, truncated, base, this.length);
   }

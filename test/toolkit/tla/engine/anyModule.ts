@@ -134,18 +134,20 @@ export interface Grammar {
 /** Writes random expressions of a grammar. `numbers` supplies the random choices. */
 export class ExpressionGenerator {
   #nameCount = 0;
+  readonly #numbers: Iterator<number>;
+  readonly #grammar: Grammar;
 
-  constructor(
-    private readonly numbers: Iterator<number>,
-    private readonly grammar: Grammar,
-  ) {}
+  constructor(numbers: Iterator<number>, grammar: Grammar) {
+    this.#numbers = numbers;
+    this.#grammar = grammar;
+  }
 
   pick<T>(from: readonly T[]): T {
-    return from[this.numbers.next().value % from.length]!;
+    return from[this.#numbers.next().value % from.length]!;
   }
 
   expression(type: Type, scope: Scope): string {
-    const { leaves, forms } = this.grammar;
+    const { leaves, forms } = this.#grammar;
     const [family = ''] = type.split(' ');
     const scopeForms = scope.forms
       .filter(([formType]) => formType === type)
@@ -162,7 +164,7 @@ export class ExpressionGenerator {
 
   fillTemplate(form: string, scope: Scope, type: Type = 'int'): string {
     const name = `v${++this.#nameCount}`;
-    const { types } = this.grammar;
+    const { types } = this.#grammar;
     const variables: Record<string, Type> = { T: type, E: type.slice(4), U: this.pick(types) };
     return form.replaceAll('$', name).replace(/«(.+?)»/g, (_, placeholder: string) => {
       const [resultType, boundType] = placeholder

@@ -66,36 +66,36 @@ function startVitest(args: readonly string[], environment: NodeJS.ProcessEnv = {
  * Vitest waits for changes.
  */
 class WatchSession {
-  private readonly child: ChildProcess;
-  private output = '';
-  private onOutput = (): void => undefined;
+  readonly #child: ChildProcess;
+  #output = '';
+  #onOutput = (): void => undefined;
 
   constructor() {
-    this.child = startVitest(['--watch']);
+    this.#child = startVitest(['--watch']);
     const onData = (chunk: Buffer): void => {
-      this.output += chunk.toString('utf8');
-      this.onOutput();
+      this.#output += chunk.toString('utf8');
+      this.#onOutput();
     };
-    this.child.stdout?.on('data', onData);
-    this.child.stderr?.on('data', onData);
+    this.#child.stdout?.on('data', onData);
+    this.#child.stderr?.on('data', onData);
   }
 
   nextRun(): Promise<string> {
     return new Promise((resolve) => {
-      this.onOutput = () => {
-        if (!/(Waiting|Watching) for file changes[^]*press q to quit/.test(this.output)) return;
-        const text = this.output;
-        this.output = '';
-        this.onOutput = () => undefined;
+      this.#onOutput = () => {
+        if (!/(Waiting|Watching) for file changes[^]*press q to quit/.test(this.#output)) return;
+        const text = this.#output;
+        this.#output = '';
+        this.#onOutput = () => undefined;
         resolve(text);
       };
-      this.onOutput();
+      this.#onOutput();
     });
   }
 
   async stop(): Promise<void> {
-    const done = waitForExit(this.child);
-    this.child.kill();
+    const done = waitForExit(this.#child);
+    this.#child.kill();
     await done;
   }
 }

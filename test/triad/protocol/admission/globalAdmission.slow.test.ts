@@ -228,13 +228,13 @@ const tightSetup: Setup = {
 /** Usually delivers the next undelivered message, and sometimes repeats an earlier one. */
 class Channel<T> {
   readonly sent: T[] = [];
-  private next = 0;
+  #next = 0;
 
   receive(randomNumber: number): T | undefined {
     if (randomNumber % 5 === 0)
       return this.sent[Math.floor(randomNumber / 5) % Math.max(1, this.sent.length)];
-    const message = this.sent[this.next];
-    if (message !== undefined) this.next += 1;
+    const message = this.sent[this.#next];
+    if (message !== undefined) this.#next += 1;
     return message;
   }
 }
@@ -260,15 +260,15 @@ class Table {
     randomNumber: number,
   ): void {
     const state = this.routers[routerIndex] as Router;
-    if (actionRoll < 3) this.ask(routerIndex, state);
-    else if (actionRoll < 7) this.grant(randomNumber);
-    else if (actionRoll < 11) this.receive(randomNumber);
-    else if (actionRoll < 17) this.spend(this.pickSpender(routerIndex, randomNumber), cost);
-    else if (actionRoll < 19) this.advance(1 + (randomNumber % 3));
+    if (actionRoll < 3) this.#ask(routerIndex, state);
+    else if (actionRoll < 7) this.#grant(randomNumber);
+    else if (actionRoll < 11) this.#receive(randomNumber);
+    else if (actionRoll < 17) this.#spend(this.#pickSpender(routerIndex, randomNumber), cost);
+    else if (actionRoll < 19) this.#advance(1 + (randomNumber % 3));
     else if (randomNumber % 3 === 0) this.server = restart(this.server, tightSetup).state;
   }
 
-  private ask(routerIndex: number, state: Router): void {
+  #ask(routerIndex: number, state: Router): void {
     const step = ask(state, { router: String(routerIndex) }, tightSetup);
     if (!step) return;
     this.routers[routerIndex] = step.state;
@@ -279,7 +279,7 @@ class Table {
     }
   }
 
-  private grant(randomNumber: number): void {
+  #grant(randomNumber: number): void {
     const message = this.requests.receive(randomNumber);
     const step = message && grant(this.server, { message }, tightSetup);
     if (!step) return;
@@ -289,7 +289,7 @@ class Table {
     }
   }
 
-  private receive(randomNumber: number): void {
+  #receive(randomNumber: number): void {
     const message = this.grants.receive(randomNumber);
     if (!message) return;
     const routerIndex = Number(message.router);
@@ -298,7 +298,7 @@ class Table {
   }
 
   /** Usually picks a router that has tokens, because the others throttle every request. */
-  private pickSpender(routerIndex: number, randomNumber: number): number {
+  #pickSpender(routerIndex: number, randomNumber: number): number {
     const fundedIndexes = [...this.routers.keys()].filter((name) => this.routers[name]?.tokens);
     return (
       (randomNumber % 4 === 0
@@ -307,7 +307,7 @@ class Table {
     );
   }
 
-  private spend(routerIndex: number, cost: number): void {
+  #spend(routerIndex: number, cost: number): void {
     const state = this.routers[routerIndex] as Router;
     const steps = [spend(state, { cost }, tightSetup), throttle(state, { cost }, tightSetup)];
     const mayAsk = ask(state, { router: String(routerIndex) }, tightSetup) !== undefined;
@@ -324,7 +324,7 @@ class Table {
     }
   }
 
-  private advance(elapsed: number): void {
+  #advance(elapsed: number): void {
     this.server = advance(this.server, { elapsed }, tightSetup).state;
     for (const [routerIndex, state] of this.routers.entries()) {
       this.routers[routerIndex] = advance(state, { elapsed }, tightSetup).state;

@@ -88,11 +88,11 @@ class Cluster {
     this.nodes = this.setups.map((nodeSetup) => init(nodeSetup));
   }
 
-  private applyStep(nodeIndex: number, step: { state: State } | undefined): void {
+  #applyStep(nodeIndex: number, step: { state: State } | undefined): void {
     if (step) this.nodes[nodeIndex] = step.state;
   }
 
-  private recordAdmission(request: Request): void {
+  #recordAdmission(request: Request): void {
     const key = `${request.partition}/${request.kind}`;
     this.loadAboveAllocatedRate.set(
       key,
@@ -105,7 +105,7 @@ class Cluster {
   request(partitionIndex: number, kind: Kind, cost: number): void {
     const nodeIndex = partitionIndex % this.nodeCount;
     const nodeSetup = this.setups[nodeIndex] as Setup;
-    this.applyStep(nodeIndex, refill(this.nodes[nodeIndex] as State, nodeSetup));
+    this.#applyStep(nodeIndex, refill(this.nodes[nodeIndex] as State, nodeSetup));
     const state = this.nodes[nodeIndex] as State;
     const request: Request = { partition: `p${partitionIndex}`, kind, cost };
     const steps = [admitAllocated, admitBurst, throttle]
@@ -119,25 +119,25 @@ class Cluster {
         this.charges.push({ to: Number(output.to.slice(1)), message: output.message });
       } else {
         if (hadTokens) expect(output.outcome, 'IsolationInv').toBe('allocated');
-        if (output.outcome !== 'throttled') this.recordAdmission(request);
+        if (output.outcome !== 'throttled') this.#recordAdmission(request);
       }
     }
-    this.applyStep(nodeIndex, step);
+    this.#applyStep(nodeIndex, step);
   }
 
   /** Delivers any message that was sent. It stays in the network, so it may be delivered again. */
   deliver(randomNumber: number): void {
     const sent = this.charges[randomNumber % Math.max(1, this.charges.length)];
     if (!sent) return;
-    this.applyStep(sent.to, refill(this.nodes[sent.to] as State, this.setups[sent.to] as Setup));
-    this.applyStep(sent.to, charge(this.nodes[sent.to] as State, sent.message));
+    this.#applyStep(sent.to, refill(this.nodes[sent.to] as State, this.setups[sent.to] as Setup));
+    this.#applyStep(sent.to, charge(this.nodes[sent.to] as State, sent.message));
   }
 
   // Makes one follower of a partition send a report, and delivers any report sent so far.
   collect(partitionIndex: number, randomNumber: number): void {
     const nodeIndex = partitionIndex % this.nodeCount;
     const followerIndex = (nodeIndex + 1 + (randomNumber % 2)) % this.nodeCount;
-    this.applyStep(
+    this.#applyStep(
       followerIndex,
       refill(this.nodes[followerIndex] as State, this.setups[followerIndex] as Setup),
     );
@@ -153,13 +153,13 @@ class Cluster {
     const delivered = this.reports[
       (randomNumber * 7 + partitionIndex) % this.reports.length
     ] as (typeof this.reports)[0];
-    this.applyStep(delivered.to, collect(this.nodes[delivered.to] as State, delivered.message));
+    this.#applyStep(delivered.to, collect(this.nodes[delivered.to] as State, delivered.message));
   }
 
   advance(elapsed: number): void {
     for (const [nodeIndex, nodeSetup] of this.setups.entries()) {
-      this.applyStep(nodeIndex, refill(this.nodes[nodeIndex] as State, nodeSetup));
-      this.applyStep(nodeIndex, advance(this.nodes[nodeIndex] as State, { elapsed }, nodeSetup));
+      this.#applyStep(nodeIndex, refill(this.nodes[nodeIndex] as State, nodeSetup));
+      this.#applyStep(nodeIndex, advance(this.nodes[nodeIndex] as State, { elapsed }, nodeSetup));
     }
     const leak = (load: Map<string, number>, rate: number) => {
       for (const [key, value] of load) load.set(key, Math.max(0, value - rate * elapsed));

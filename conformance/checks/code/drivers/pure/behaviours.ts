@@ -48,25 +48,29 @@ interface Step<S> {
 
 /** Replays traces of one model against a pure binding, reusing its setup between traces. */
 export class BehaviourRunner<S> {
-  private readonly invoker: ActionInvoker<S>;
-  private readonly values: ValueTable;
-  private readonly variables: readonly string[];
-  private readonly reader: StateReader<S>;
-  private readonly row: Int32Array;
+  readonly #invoker: ActionInvoker<S>;
+  readonly #values: ValueTable;
+  readonly #variables: readonly string[];
+  readonly #reader: StateReader<S>;
+  readonly #row: Int32Array;
+  readonly #binding: Binding<S>;
+  readonly #options: BehaviourOptions;
 
   /** Every trace must have the same variables and value table as `template`. */
   constructor(
     template: { readonly variables: readonly string[]; readonly values: ValueTable },
-    private readonly binding: Binding<S>,
-    private readonly options: BehaviourOptions,
+    binding: Binding<S>,
+    options: BehaviourOptions,
   ) {
+    this.#binding = binding;
+    this.#options = options;
     const actions = new Set(Object.keys(options.parameterNames));
     checkBinding(binding, { actions, variables: template.variables });
-    this.values = template.values;
-    this.variables = template.variables;
-    this.invoker = new ActionInvoker(binding, options);
-    this.reader = new StateReader(template.values, template.variables, binding);
-    this.row = new Int32Array(template.variables.length).fill(-1);
+    this.#values = template.values;
+    this.#variables = template.variables;
+    this.#invoker = new ActionInvoker(binding, options);
+    this.#reader = new StateReader(template.values, template.variables, binding);
+    this.#row = new Int32Array(template.variables.length).fill(-1);
   }
 
   /**
@@ -74,23 +78,23 @@ export class BehaviourRunner<S> {
    * the code must refuse or answer with an allowed state.
    */
   run(trace: Trace, probe?: Probe): BehaviourResult {
-    if (trace.values !== this.values || trace.variables.join() !== this.variables.join())
+    if (trace.values !== this.#values || trace.variables.join() !== this.#variables.join())
       throw new TypeError('the trace and the runner have different variables or value tables');
     const steps: ClientStep[] = [];
     let at = -1;
     try {
-      for (let state of this.starts(trace)) {
+      for (let state of this.#starts(trace)) {
         steps.length = 0;
-        this.matchesTrace(state, trace, 0);
-        this.reader.useLastAsBase(state, this.row);
+        this.#matchesTrace(state, trace, 0);
+        this.#reader.useLastAsBase(state, this.#row);
         for (at = 0; at < trace.length - 1; at += 1) {
-          const { labelIndex, state: after, choice } = this.takeStep(trace, at, state);
-          const events = this.invoker.eventsOf(labelIndex, state, after, choice);
+          const { labelIndex, state: after, choice } = this.#takeStep(trace, at, state);
+          const events = this.#invoker.eventsOf(labelIndex, state, after, choice);
           steps.push({ edge: at, choice, events });
           state = after;
         }
-        if (probe !== undefined) this.runProbe(state, probe);
-        const judged = this.options.histories?.judge(this.locatorFor(trace), steps);
+        if (probe !== undefined) this.#runProbe(state, probe);
+        const judged = this.#options.histories?.judge(this.#locatorFor(trace), steps);
         if (judged === undefined) continue;
         const { node: _, failing: __, ...failure } = judged;
         return { verdict: 'violation', steps: failure.step! - 1, failure };
@@ -98,27 +102,27 @@ export class BehaviourRunner<S> {
       return { verdict: 'ok', steps: at };
     } catch (error) {
       const label = at === trace.length - 1 ? probe?.label : trace.labels[at];
-      const failure = this.buildFailure(trace, at, { label, ...rejectionOf(error) });
+      const failure = this.#buildFailure(trace, at, { label, ...rejectionOf(error) });
       return { verdict: 'violation', steps: Math.max(at, 0), failure };
     }
   }
 
   /** The code's first matching initial state, or all of them if their histories may differ. */
-  private starts(trace: Trace): S[] {
-    const { binding } = this;
+  #starts(trace: Trace): S[] {
+    const binding = this.#binding;
     if (trace.length === 0)
       throw new RejectionError({ kind: 'empty', summary: 'the behaviour has no states' });
-    const initial = callBinding('init', () => asStart(() => binding.init(this.options.constants)));
+    const initial = callBinding('init', () => asStart(() => binding.init(this.#options.constants)));
     rejectPromise('init', initial);
     const matching: S[] = [];
     for (const state of Array.isArray(initial) ? (initial as readonly S[]) : [initial as S]) {
       checkView(
         binding,
-        this.variables,
+        this.#variables,
         callBinding('view', () => binding.view(state)),
       );
-      if (this.matchesTrace(state, trace, 0)) matching.push(state);
-      if (matching.length > 0 && this.options.histories === undefined) break;
+      if (this.#matchesTrace(state, trace, 0)) matching.push(state);
+      if (matching.length > 0 && this.#options.histories === undefined) break;
     }
     if (matching.length > 0) return matching;
     const summary = "the code never starts in the behaviour's first state";
@@ -126,33 +130,33 @@ export class BehaviourRunner<S> {
   }
 
   /** Makes the code take the step from state `at` of the trace to the next state. */
-  private takeStep(trace: Trace, at: number, state: S): Step<S> {
+  #takeStep(trace: Trace, at: number, state: S): Step<S> {
     seal(state);
     const traceLabel = trace.labels[at];
     const selector = trace.choices?.[at] ?? null;
     const matches: Step<S>[] = [];
     const mismatchedRows: Int32Array[] = [];
-    for (const label of this.candidateLabels(traceLabel)) {
-      const labelIndex = this.invoker.labelIndexOf(label);
-      this.invoker.visitResults(state, labelIndex, (result, choice) => {
-        if (this.matchesTrace(result, trace, at + 1)) {
+    for (const label of this.#candidateLabels(traceLabel)) {
+      const labelIndex = this.#invoker.labelIndexOf(label);
+      this.#invoker.visitResults(state, labelIndex, (result, choice) => {
+        if (this.#matchesTrace(result, trace, at + 1)) {
           matches.push({ labelIndex, state: result, choice });
           return resultSelector(matches.length - 1) === selector;
         }
-        mismatchedRows.push(this.row.slice());
+        mismatchedRows.push(this.#row.slice());
         return false;
       });
       if (matches.length > 0) break;
     }
-    const matchingStep = matches.at(-1) ?? this.stutter(trace, at, state);
+    const matchingStep = matches.at(-1) ?? this.#stutter(trace, at, state);
     if (matchingStep === undefined)
       throw new RejectionError({
         ...missingStep(trace, traceLabel, mismatchedRows),
         expectedNode: at + 1,
       });
     // A selector that no result has met leaves another result as the last one read.
-    if (selector !== null) this.matchesTrace(matchingStep.state, trace, at + 1);
-    this.reader.useLastAsBase(matchingStep.state, this.row);
+    if (selector !== null) this.#matchesTrace(matchingStep.state, trace, at + 1);
+    this.#reader.useLastAsBase(matchingStep.state, this.#row);
     return matchingStep;
   }
 
@@ -160,10 +164,10 @@ export class BehaviourRunner<S> {
    * If the step changes only a program counter (`pc`) that the code does not expose, the code
    * matches it by keeping its state.
    */
-  private stutter(trace: Trace, at: number, state: S): Step<S> | undefined {
-    const width = this.variables.length;
-    const [label] = this.candidateLabels(trace.labels[at]);
-    const changesOnlyProgramCounter = this.reader.isControlOnly(
+  #stutter(trace: Trace, at: number, state: S): Step<S> | undefined {
+    const width = this.#variables.length;
+    const [label] = this.#candidateLabels(trace.labels[at]);
+    const changesOnlyProgramCounter = this.#reader.isControlOnly(
       trace.states,
       at * width,
       (at + 1) * width,
@@ -171,16 +175,18 @@ export class BehaviourRunner<S> {
     if (
       label === undefined ||
       !changesOnlyProgramCounter ||
-      !this.matchesTrace(state, trace, at + 1)
+      !this.#matchesTrace(state, trace, at + 1)
     )
       return undefined;
-    return { labelIndex: this.invoker.labelIndexOf(label), state, choice: undefined };
+    return { labelIndex: this.#invoker.labelIndexOf(label), state, choice: undefined };
   }
 
-  private runProbe(state: S, { label, allowed }: Probe): void {
-    const { reader, row, values } = this;
+  #runProbe(state: S, { label, allowed }: Probe): void {
+    const reader = this.#reader;
+    const row = this.#row;
+    const values = this.#values;
     seal(state);
-    this.invoker.visitResults(state, this.invoker.labelIndexOf(label), (result, choice) => {
+    this.#invoker.visitResults(state, this.#invoker.labelIndexOf(label), (result, choice) => {
       reader.readState(result, row);
       if (allowed.some((each) => reader.equal(row, each, 0))) return;
       const step = { choice, row, isEnabled: allowed.length > 0 };
@@ -189,8 +195,8 @@ export class BehaviourRunner<S> {
   }
 
   /** The labels that a step may have. There is only one if the trace specifies it in full. */
-  private candidateLabels(traceLabel: EdgeLabel | undefined): readonly EdgeLabel[] {
-    const { parameterNames, labels } = this.options;
+  #candidateLabels(traceLabel: EdgeLabel | undefined): readonly EdgeLabel[] {
+    const { parameterNames, labels } = this.#options;
     if (
       traceLabel !== undefined &&
       (parameterNames[traceLabel.action]?.length ?? 0) === traceLabel.args.length
@@ -209,19 +215,19 @@ export class BehaviourRunner<S> {
   }
 
   /** Whether the view of `state` equals state `at` of the trace. */
-  private matchesTrace(state: S, trace: Trace, at: number): boolean {
-    this.reader.readState(state, this.row);
-    return this.reader.equal(this.row, trace.states, at * this.variables.length);
+  #matchesTrace(state: S, trace: Trace, at: number): boolean {
+    this.#reader.readState(state, this.#row);
+    return this.#reader.equal(this.#row, trace.states, at * this.#variables.length);
   }
 
-  private locatorFor(trace: Trace): FailureLocator {
-    const { parameterNames } = this.options;
-    return new FailureLocator(traceToGraph(trace), parameterNames, this.reader.columns);
+  #locatorFor(trace: Trace): FailureLocator {
+    const { parameterNames } = this.#options;
+    return new FailureLocator(traceToGraph(trace), parameterNames, this.#reader.columns);
   }
 
   /** `at` is the state before the failed step, or -1 if the first state does not match. */
-  private buildFailure(trace: Trace, at: number, rejection: RejectedStep): ReplayFailure {
-    const locator = this.locatorFor(trace);
+  #buildFailure(trace: Trace, at: number, rejection: RejectedStep): ReplayFailure {
+    const locator = this.#locatorFor(trace);
     const node = Math.max(at, 0);
     const {
       enabled: _,

@@ -40,37 +40,38 @@ const rereadEvery = 64;
 export class Expansion<S> {
   /** Whether the model has enabled an action that the binding ignores. */
   hasMetIgnoredStep = false;
-  private readonly graph: StateGraph;
+  readonly #graph: StateGraph;
   /**
    * The node's edges as one linked list per label: the first edge of each label, and the next edge
    * with the same label. -1 ends a list.
    */
-  private readonly firstEdgeOfLabel: Int32Array;
-  private nextEdge = new Int32Array(0);
+  readonly #firstEdgeOfLabel: Int32Array;
+  #nextEdge = new Int32Array(0);
   /** For each edge of the node, the number of results that have matched it. */
-  private matchCounts = new Int32Array(0);
+  #matchCounts = new Int32Array(0);
   /** For each label, the last expansion in which it threw, was nondeterministic or was skipped. */
-  private readonly failedInExpansion: Int32Array;
-  private readonly repeatCounts: Uint8Array;
-  private readonly row: Int32Array;
-  private state: S | undefined;
-  private node = 0;
-  private firstEdge = 0;
-  private label = 0;
-  private expansionCount = 0;
-  private resultsHash = 0;
-  private location: LazyLocation = () => ({});
+  readonly #failedInExpansion: Int32Array;
+  readonly #repeatCounts: Uint8Array;
+  readonly #row: Int32Array;
+  #state: S | undefined;
+  #node = 0;
+  #firstEdge = 0;
+  #label = 0;
+  #expansionCount = 0;
+  #resultsHash = 0;
+  #location: LazyLocation = () => ({});
+  readonly #context: PureReplayContext<S>;
+  readonly #onMatch: OnMatch<S> | undefined;
 
-  constructor(
-    private readonly context: PureReplayContext<S>,
-    private readonly onMatch?: OnMatch<S>,
-  ) {
+  constructor(context: PureReplayContext<S>, onMatch?: OnMatch<S>) {
+    this.#context = context;
+    this.#onMatch = onMatch;
     const { graph } = context;
-    this.graph = graph;
-    this.firstEdgeOfLabel = new Int32Array(graph.labels.length).fill(-1);
-    this.failedInExpansion = new Int32Array(graph.labels.length).fill(-1);
-    this.repeatCounts = new Uint8Array(graph.labels.length);
-    this.row = new Int32Array(context.width).fill(-1);
+    this.#graph = graph;
+    this.#firstEdgeOfLabel = new Int32Array(graph.labels.length).fill(-1);
+    this.#failedInExpansion = new Int32Array(graph.labels.length).fill(-1);
+    this.#repeatCounts = new Uint8Array(graph.labels.length);
+    this.#row = new Int32Array(context.width).fill(-1);
   }
 
   /**
@@ -79,208 +80,210 @@ export class Expansion<S> {
    * unchanged.
    */
   expand(state: S, node: number, location: LazyLocation): void {
-    const { context } = this;
-    this.location = location;
-    this.state = state;
-    this.node = node;
-    this.expansionCount += 1;
+    const context = this.#context;
+    this.#location = location;
+    this.#state = state;
+    this.#node = node;
+    this.#expansionCount += 1;
     const serializedBefore = seal(state) ? undefined : trySerialize(state);
     const earlierFailures = context.log.total;
-    this.groupEdgesByLabel();
-    for (let label = 0; label < this.firstEdgeOfLabel.length; label += 1) {
+    this.#groupEdgesByLabel();
+    for (let label = 0; label < this.#firstEdgeOfLabel.length; label += 1) {
       const isSkipped =
         context.shouldStop ||
         context.options.detours?.avoids(
-          this.graph,
+          this.#graph,
           [node],
           label,
-          this.firstEdgeOfLabel[label]! >= 0,
+          this.#firstEdgeOfLabel[label]! >= 0,
         );
-      if (isSkipped) this.failedInExpansion[label] = this.expansionCount;
-      if (context.ignored[label] === 1 && this.firstEdgeOfLabel[label]! >= 0)
+      if (isSkipped) this.#failedInExpansion[label] = this.#expansionCount;
+      if (context.ignored[label] === 1 && this.#firstEdgeOfLabel[label]! >= 0)
         this.hasMetIgnoredStep = true;
       if (isSkipped || context.ignored[label] === 1) continue;
-      if (context.options.followsModel && this.firstEdgeOfLabel[label]! < 0) continue;
-      this.label = label;
-      this.resultsHash = 0;
+      if (context.options.followsModel && this.#firstEdgeOfLabel[label]! < 0) continue;
+      this.#label = label;
+      this.#resultsHash = 0;
       try {
-        context.invoker.visitResults(state, label, this.matchResult);
-        if (this.shouldRepeat(label)) this.checkDeterminism(state, this.resultsHash);
+        context.invoker.visitResults(state, label, this.#matchResult);
+        if (this.#shouldRepeat(label)) this.#checkDeterminism(state, this.#resultsHash);
       } catch (error) {
         if (!(error instanceof BindingCallError)) throw error;
-        this.failedInExpansion[label] = this.expansionCount;
+        this.#failedInExpansion[label] = this.#expansionCount;
         context.reportException(error, label, location);
       }
     }
-    this.reportUnmatchedEdges(state);
+    this.#reportUnmatchedEdges(state);
     if (serializedBefore !== undefined && trySerialize(state)?.equals(serializedBefore) === false)
       this.reportMutation();
-    else if (context.log.total === earlierFailures) this.checkInputOnSample(state);
+    else if (context.log.total === earlierFailures) this.#checkInputOnSample(state);
   }
 
-  private checkInputOnSample(state: S): void {
-    const { context, row, expansionCount } = this;
+  #checkInputOnSample(state: S): void {
+    const context = this.#context;
+    const row = this.#row;
+    const expansionCount = this.#expansionCount;
     if (expansionCount > rereadFirst && expansionCount % rereadEvery !== 0) return;
-    if (context.readRow(state, row, this.location) && !context.matchesNode(row, this.node))
+    if (context.readRow(state, row, this.#location) && !context.matchesNode(row, this.#node))
       this.reportMutation();
   }
 
-  private groupEdgesByLabel(): void {
-    const { edgeOffset, edgeLabel } = this.graph;
-    this.firstEdge = edgeOffset[this.node]!;
-    const end = edgeOffset[this.node + 1]!;
-    if (end - this.firstEdge > this.nextEdge.length) {
-      this.nextEdge = new Int32Array(2 * (end - this.firstEdge));
-      this.matchCounts = new Int32Array(this.nextEdge.length);
+  #groupEdgesByLabel(): void {
+    const { edgeOffset, edgeLabel } = this.#graph;
+    this.#firstEdge = edgeOffset[this.#node]!;
+    const end = edgeOffset[this.#node + 1]!;
+    if (end - this.#firstEdge > this.#nextEdge.length) {
+      this.#nextEdge = new Int32Array(2 * (end - this.#firstEdge));
+      this.#matchCounts = new Int32Array(this.#nextEdge.length);
     }
-    for (let edge = end - 1; edge >= this.firstEdge; edge -= 1) {
+    for (let edge = end - 1; edge >= this.#firstEdge; edge -= 1) {
       const label = edgeLabel[edge]!;
-      this.nextEdge[edge - this.firstEdge] = this.firstEdgeOfLabel[label]!;
-      this.firstEdgeOfLabel[label] = edge;
-      this.matchCounts[edge - this.firstEdge] = 0;
+      this.#nextEdge[edge - this.#firstEdge] = this.#firstEdgeOfLabel[label]!;
+      this.#firstEdgeOfLabel[label] = edge;
+      this.#matchCounts[edge - this.#firstEdge] = 0;
     }
   }
 
   /** Reports the edges that no result matched, and clears the lists for the next node. */
-  private reportUnmatchedEdges(state: S): void {
-    const { edgeOffset, edgeLabel } = this.graph;
-    const end = edgeOffset[this.node + 1]!;
-    for (let edge = this.firstEdge; edge < end; edge += 1) {
+  #reportUnmatchedEdges(state: S): void {
+    const { edgeOffset, edgeLabel } = this.#graph;
+    const end = edgeOffset[this.#node + 1]!;
+    for (let edge = this.#firstEdge; edge < end; edge += 1) {
       const label = edgeLabel[edge]!;
-      this.firstEdgeOfLabel[label] = -1;
-      if (this.context.ignored[label] === 1) continue;
+      this.#firstEdgeOfLabel[label] = -1;
+      if (this.#context.ignored[label] === 1) continue;
       if (
-        this.matchCounts[edge - this.firstEdge] !== 0 ||
-        this.failedInExpansion[label] === this.expansionCount
+        this.#matchCounts[edge - this.#firstEdge] !== 0 ||
+        this.#failedInExpansion[label] === this.#expansionCount
       )
         continue;
-      if (this.changesOnlyProgramCounter(edge)) this.coverStutter(state, edge);
-      else this.reportMissing(state, edge);
+      if (this.#changesOnlyProgramCounter(edge)) this.#coverStutter(state, edge);
+      else this.#reportMissing(state, edge);
     }
   }
 
-  private changesOnlyProgramCounter(edge: number): boolean {
-    const { reader, width } = this.context;
-    const { states, edgeTarget } = this.graph;
-    return reader.isControlOnly(states, this.node * width, edgeTarget[edge]! * width);
+  #changesOnlyProgramCounter(edge: number): boolean {
+    const { reader, width } = this.#context;
+    const { states, edgeTarget } = this.#graph;
+    return reader.isControlOnly(states, this.#node * width, edgeTarget[edge]! * width);
   }
 
   /** Covers an edge on which only the model moves, while the code keeps its state. */
-  private coverStutter(state: S, edge: number): void {
+  #coverStutter(state: S, edge: number): void {
     try {
-      this.cover(edge, state, undefined);
+      this.#cover(edge, state, undefined);
     } catch (error) {
       if (!(error instanceof BindingCallError)) throw error;
-      this.context.reportException(error, this.graph.edgeLabel[edge], this.location);
+      this.#context.reportException(error, this.#graph.edgeLabel[edge], this.#location);
     }
   }
 
-  private cover(edge: number, result: S, choice: unknown): void {
-    const { coverage, invoker } = this.context;
-    const earlierCount = this.matchCounts[edge - this.firstEdge]!++;
+  #cover(edge: number, result: S, choice: unknown): void {
+    const { coverage, invoker } = this.#context;
+    const earlierCount = this.#matchCounts[edge - this.#firstEdge]!++;
     coverage.cover(edge);
-    if (this.onMatch === undefined) return;
-    const events = invoker.eventsOf(this.graph.edgeLabel[edge]!, this.state as S, result, choice);
-    this.onMatch({ edge, choice, events, selector: resultSelector(earlierCount) }, result);
+    if (this.#onMatch === undefined) return;
+    const events = invoker.eventsOf(this.#graph.edgeLabel[edge]!, this.#state as S, result, choice);
+    this.#onMatch({ edge, choice, events, selector: resultSelector(earlierCount) }, result);
   }
 
-  private readonly matchResult: ResultVisitor<S> = (result, choice) => {
-    const { context, row } = this;
-    if (!context.readRow(result, row, this.stepLocation)) return;
-    this.resultsHash = mixRow(this.resultsHash, row);
-    const { edgeTarget, states } = this.graph;
+  readonly #matchResult: ResultVisitor<S> = (result, choice) => {
+    const context = this.#context;
+    const row = this.#row;
+    if (!context.readRow(result, row, this.#stepLocation)) return;
+    this.#resultsHash = mixRow(this.#resultsHash, row);
+    const { edgeTarget, states } = this.#graph;
     let matched = false;
     for (
-      let edge = this.firstEdgeOfLabel[this.label]!;
+      let edge = this.#firstEdgeOfLabel[this.#label]!;
       edge >= 0;
-      edge = this.nextEdge[edge - this.firstEdge]!
+      edge = this.#nextEdge[edge - this.#firstEdge]!
     ) {
       if (!context.reader.equal(row, states, edgeTarget[edge]! * context.width)) continue;
       matched = true;
-      this.cover(edge, result, choice);
+      this.#cover(edge, result, choice);
     }
-    if (!matched && !context.options.followsModel) this.reportForbidden(choice);
+    if (!matched && !context.options.followsModel) this.#reportForbidden(choice);
   };
 
-  private readonly stepLocation: LazyLocation = () => ({
-    ...this.context.locator.label(this.label),
-    ...this.location(),
+  readonly #stepLocation: LazyLocation = () => ({
+    ...this.#context.locator.label(this.#label),
+    ...this.#location(),
   });
 
-  private shouldRepeat(label: number): boolean {
-    if (this.repeatCounts[label]! < repeatFirst) {
-      this.repeatCounts[label] = this.repeatCounts[label]! + 1;
+  #shouldRepeat(label: number): boolean {
+    if (this.#repeatCounts[label]! < repeatFirst) {
+      this.#repeatCounts[label] = this.#repeatCounts[label]! + 1;
       return true;
     }
-    return (this.expansionCount + label) % repeatEvery === 0;
+    return (this.#expansionCount + label) % repeatEvery === 0;
   }
 
-  private checkDeterminism(state: S, resultsHash: number): void {
-    this.resultsHash = 0;
-    this.context.invoker.visitResults(state, this.label, this.hashResult);
-    if (this.resultsHash !== resultsHash) this.reportUnstable();
+  #checkDeterminism(state: S, resultsHash: number): void {
+    this.#resultsHash = 0;
+    this.#context.invoker.visitResults(state, this.#label, this.#hashResult);
+    if (this.#resultsHash !== resultsHash) this.#reportUnstable();
   }
 
-  private reportUnstable(): void {
+  #reportUnstable(): void {
     // Report each label once per node, and do not also report its edges as missing.
-    if (this.failedInExpansion[this.label] === this.expansionCount) return;
-    this.failedInExpansion[this.label] = this.expansionCount;
-    const { action } = this.context.locator.label(this.label);
-    this.context.log.add('unstable', action, () => ({
+    if (this.#failedInExpansion[this.#label] === this.#expansionCount) return;
+    this.#failedInExpansion[this.#label] = this.#expansionCount;
+    const { action } = this.#context.locator.label(this.#label);
+    this.#context.log.add('unstable', action, () => ({
       kind: 'unstable',
-      summary: `${labelText(this.graph, this.label)} is nondeterministic: a second call with the same state and arguments returned different results`,
+      summary: `${labelText(this.#graph, this.#label)} is nondeterministic: a second call with the same state and arguments returned different results`,
       differences: [],
-      ...this.stepLocation(),
+      ...this.#stepLocation(),
     }));
   }
 
-  private readonly hashResult: ResultVisitor<S> = (result) => {
-    if (this.context.readRow(result, this.row, this.stepLocation))
-      this.resultsHash = mixRow(this.resultsHash, this.row);
+  readonly #hashResult: ResultVisitor<S> = (result) => {
+    if (this.#context.readRow(result, this.#row, this.#stepLocation))
+      this.#resultsHash = mixRow(this.#resultsHash, this.#row);
   };
 
-  private reportForbidden(choice: unknown): void {
-    const { graph, row, label } = this;
-    const step = { choice, row, isEnabled: this.firstEdgeOfLabel[label]! >= 0 };
-    this.reject('forbidden', label, () => forbiddenStep(graph, graph.labels[label]!, step));
+  #reportForbidden(choice: unknown): void {
+    const graph = this.#graph;
+    const row = this.#row;
+    const label = this.#label;
+    const step = { choice, row, isEnabled: this.#firstEdgeOfLabel[label]! >= 0 };
+    this.#reject('forbidden', label, () => forbiddenStep(graph, graph.labels[label]!, step));
   }
 
-  private reject(
-    kind: 'missing' | 'forbidden',
-    label: number,
-    rejection: () => RejectedStep,
-  ): void {
-    const { context, node } = this;
-    const { locator, log } = context;
-    log.add(kind, this.graph.labels[label]!.action, () =>
+  #reject(kind: 'missing' | 'forbidden', label: number, rejection: () => RejectedStep): void {
+    const node = this.#node;
+    const { locator, log } = this.#context;
+    log.add(kind, this.#graph.labels[label]!.action, () =>
       failureOf(
         locator,
-        { location: this.location(), nodes: [node], row: locator.row(node) },
+        { location: this.#location(), nodes: [node], row: locator.row(node) },
         rejection(),
       ),
     );
   }
 
-  private reportMissing(state: S, edge: number): void {
-    const { context, graph } = this;
+  #reportMissing(state: S, edge: number): void {
+    const context = this.#context;
+    const graph = this.#graph;
     const label = graph.edgeLabel[edge]!;
-    const rows = this.resultRows(state, label);
+    const rows = this.#resultRows(state, label);
     // If this second call reaches the target that the first call missed, the code is
     // nondeterministic, which is reported as `unstable`.
     if (rows.some((row) => context.matchesNode(row, graph.edgeTarget[edge]!))) {
-      this.label = label;
-      this.reportUnstable();
+      this.#label = label;
+      this.#reportUnstable();
       return;
     }
-    this.reject('missing', label, () => missingEdge(graph, edge, rows));
+    this.#reject('missing', label, () => missingEdge(graph, edge, rows));
   }
 
   /**
    * Returns the rows of all results of a label. Exceptions and invalid views are swallowed, because
    * the first call has already reported them.
    */
-  private resultRows(state: S, label: number): Int32Array[] {
-    const { invoker, reader, width } = this.context;
+  #resultRows(state: S, label: number): Int32Array[] {
+    const { invoker, reader, width } = this.#context;
     const rows: Int32Array[] = [];
     try {
       invoker.visitResults(state, label, (result) => {
@@ -295,11 +298,11 @@ export class Expansion<S> {
   }
 
   reportMutation(): void {
-    this.context.log.add('mutated', undefined, () => ({
+    this.#context.log.add('mutated', undefined, () => ({
       kind: 'mutated',
       summary: 'an action mutated its input state; each must return a new one',
       differences: [],
-      ...this.location(),
+      ...this.#location(),
     }));
   }
 }

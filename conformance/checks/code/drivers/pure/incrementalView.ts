@@ -57,62 +57,71 @@ interface ColumnReader {
 
 /** Reads the variables that have no declaration, and so are computed every time. */
 class FunctionReader implements ColumnReader {
-  private baseValue: unknown = unknown;
-  private isBaseFrozen = false;
-  private baseId = -1;
+  #baseValue: unknown = unknown;
+  #isBaseFrozen = false;
+  #baseId = -1;
+  readonly #values: ValueTable;
+  readonly #column: number;
+  readonly #variable: Variable<unknown>;
 
-  constructor(
-    private readonly values: ValueTable,
-    private readonly column: number,
-    private readonly variable: Variable<unknown>,
-  ) {}
+  constructor(values: ValueTable, column: number, variable: Variable<unknown>) {
+    this.#values = values;
+    this.#column = column;
+    this.#variable = variable;
+  }
 
   read(state: unknown, row: Int32Array, isBase: boolean): void {
-    const { variable } = this;
+    const variable = this.#variable;
     const value = variable(state);
     const isReusable =
-      !isBase && value === this.baseValue && (this.isBaseFrozen ||= isDeeplyFrozen(value));
-    const id = isReusable ? this.baseId : this.values.intern(value as TlaValue);
-    row[this.column] = id;
+      !isBase && value === this.#baseValue && (this.#isBaseFrozen ||= isDeeplyFrozen(value));
+    const id = isReusable ? this.#baseId : this.#values.intern(value as TlaValue);
+    row[this.#column] = id;
     if (!isBase) return;
-    this.isBaseFrozen &&= value === this.baseValue;
-    this.baseValue = value;
-    this.baseId = id;
+    this.#isBaseFrozen &&= value === this.#baseValue;
+    this.#baseValue = value;
+    this.#baseId = id;
   }
 }
 
 class SetReader implements ColumnReader {
-  private readonly inputIndexes: readonly number[];
-  private readonly inputValues: unknown[];
-  private readonly baseInputValues: unknown[];
-  private baseElements: unknown[] = [];
-  private baseElementIds: number[] = [];
-  private readonly elementIds: number[] = [];
-  private baseId = -1;
+  readonly #inputIndexes: readonly number[];
+  readonly #inputValues: unknown[];
+  readonly #baseInputValues: unknown[];
+  #baseElements: unknown[] = [];
+  #baseElementIds: number[] = [];
+  readonly #elementIds: number[] = [];
+  #baseId = -1;
+  readonly #values: ValueTable;
+  readonly #column: number;
+  readonly #declaration: SetDeclaration;
 
-  constructor(
-    private readonly values: ValueTable,
-    private readonly column: number,
-    private readonly declaration: SetDeclaration,
-  ) {
-    this.inputIndexes = declaration.inputs.map((_, i) => i);
-    this.inputValues = declaration.inputs.map(() => unknown);
-    this.baseInputValues = declaration.inputs.map(() => unknown);
+  constructor(values: ValueTable, column: number, declaration: SetDeclaration) {
+    this.#values = values;
+    this.#column = column;
+    this.#declaration = declaration;
+    this.#inputIndexes = declaration.inputs.map((_, i) => i);
+    this.#inputValues = declaration.inputs.map(() => unknown);
+    this.#baseInputValues = declaration.inputs.map(() => unknown);
   }
 
   read(state: unknown, row: Int32Array, isBase: boolean): void {
-    const { values, inputValues, baseElements, baseElementIds, elementIds } = this;
-    const { elementsOf, convert, inputs } = this.declaration;
+    const values = this.#values;
+    const inputValues = this.#inputValues;
+    const baseElements = this.#baseElements;
+    const baseElementIds = this.#baseElementIds;
+    const elementIds = this.#elementIds;
+    const { elementsOf, convert, inputs } = this.#declaration;
     const collection = elementsOf(state);
     const elements: readonly unknown[] = Array.isArray(collection) ? collection : [...collection];
     let hasSameInputs = true;
     for (let i = 0; i < inputs.length; i += 1) {
       inputValues[i] = inputs[i]!(state);
-      hasSameInputs &&= inputValues[i] === this.baseInputValues[i];
+      hasSameInputs &&= inputValues[i] === this.#baseInputValues[i];
     }
     // A step adds and removes a few elements, and usually keeps the order of the others.
     let searchFrom = 0;
-    let isSame = hasSameInputs && elements.length === baseElements.length && this.baseId >= 0;
+    let isSame = hasSameInputs && elements.length === baseElements.length && this.#baseId >= 0;
     for (let i = 0; i < elements.length; i += 1) {
       const element = elements[i];
       const at = hasSameInputs ? baseElements.indexOf(element, searchFrom) : -1;
@@ -121,24 +130,24 @@ class SetReader implements ColumnReader {
       elementIds[i] =
         at >= 0
           ? baseElementIds[at]!
-          : values.intern(convertWith(convert, element, inputValues, this.inputIndexes));
+          : values.intern(convertWith(convert, element, inputValues, this.#inputIndexes));
     }
-    row[this.column] = this.baseId;
+    row[this.#column] = this.#baseId;
     if (isSame) return;
     const { store } = values;
     const start = store.stackTop;
     for (let i = 0; i < elements.length; i += 1) store.push(elementIds[i]!);
-    row[this.column] = store.finishSet(start);
-    if (isBase) this.remember(elements, row[this.column]!);
+    row[this.#column] = store.finishSet(start);
+    if (isBase) this.#remember(elements, row[this.#column]!);
   }
 
-  private remember(elements: readonly unknown[], id: number): void {
-    this.baseId = id;
-    this.baseElements = [];
-    for (let i = 0; i < elements.length; i += 1) this.baseElements.push(remembered(elements[i]));
-    this.baseElementIds = this.elementIds.slice(0, elements.length);
-    for (let i = 0; i < this.inputValues.length; i += 1)
-      this.baseInputValues[i] = remembered(this.inputValues[i]);
+  #remember(elements: readonly unknown[], id: number): void {
+    this.#baseId = id;
+    this.#baseElements = [];
+    for (let i = 0; i < elements.length; i += 1) this.#baseElements.push(remembered(elements[i]));
+    this.#baseElementIds = this.#elementIds.slice(0, elements.length);
+    for (let i = 0; i < this.#inputValues.length; i += 1)
+      this.#baseInputValues[i] = remembered(this.#inputValues[i]);
   }
 }
 
@@ -164,122 +173,130 @@ interface NodeView {
 
 /** Reads all variables that are functions over the same nodes. */
 class NodesReader implements ColumnReader {
-  private readonly fields: Field[] = [];
-  private readonly allFields: number[] = [];
-  private readonly inputs: Input[] = [];
-  private readonly inputValues: unknown[] = [];
+  readonly #fields: Field[] = [];
+  readonly #allFields: number[] = [];
+  readonly #inputs: Input[] = [];
+  readonly #inputValues: unknown[] = [];
   /** The nodes that have been in a base state. An entry lasts only as long as its node. */
-  private readonly viewByNode = new WeakMap<object, NodeView>();
-  private names: readonly TlaValue[] = [];
-  private nameIds: readonly number[] = [];
+  readonly #viewByNode = new WeakMap<object, NodeView>();
+  #names: readonly TlaValue[] = [];
+  #nameIds: readonly number[] = [];
   /** The shape of the variables, if they are records. */
-  private shape: Shape | undefined;
-  private readonly nodes: unknown[] = [];
-  private baseViews: NodeView[] = [];
+  #shape: Shape | undefined;
+  readonly #nodes: unknown[] = [];
+  #baseViews: NodeView[] = [];
   /** The ID of each field at each node, field by field. Between reads, the two arrays are equal. */
-  private ids = new Int32Array(0);
-  private baseIds = new Int32Array(0);
+  #ids = new Int32Array(0);
+  #baseIds = new Int32Array(0);
   /** For each field, the ID of its variable in the base state, or -1. */
-  private baseVariableIds = new Int32Array(0);
-  private isChanged = new Uint8Array(0);
+  #baseVariableIds = new Int32Array(0);
+  #isChanged = new Uint8Array(0);
+  readonly #values: ValueTable;
+  readonly #nodesOf: FieldDeclaration['nodesOf'];
 
-  constructor(
-    private readonly values: ValueTable,
-    private readonly nodesOf: FieldDeclaration['nodesOf'],
-  ) {}
+  constructor(values: ValueTable, nodesOf: FieldDeclaration['nodesOf']) {
+    this.#values = values;
+    this.#nodesOf = nodesOf;
+  }
 
   add(column: number, { field, convert, inputs }: FieldDeclaration): void {
-    for (const input of inputs) if (!this.inputs.includes(input)) this.inputs.push(input);
-    const inputIndexes = inputs.map((input) => this.inputs.indexOf(input));
-    this.allFields.push(this.fields.length);
-    this.fields.push({ column, name: field, convert, inputIndexes });
+    for (const input of inputs) if (!this.#inputs.includes(input)) this.#inputs.push(input);
+    const inputIndexes = inputs.map((input) => this.#inputs.indexOf(input));
+    this.#allFields.push(this.#fields.length);
+    this.#fields.push({ column, name: field, convert, inputIndexes });
   }
 
   read(state: unknown, row: Int32Array, isBase: boolean): void {
-    const { nodesOf, inputs, inputValues } = this;
-    this.collectNodes(nodesOf(state));
-    for (let n = 0; n < this.names.length; n += 1) {
-      for (let i = 0; i < inputs.length; i += 1) inputValues[i] = inputs[i]!(state, this.names[n]);
-      if (isBase) this.replaceBaseView(n);
-      this.readNode(n);
+    const nodesOf = this.#nodesOf;
+    const inputs = this.#inputs;
+    const inputValues = this.#inputValues;
+    this.#collectNodes(nodesOf(state));
+    for (let n = 0; n < this.#names.length; n += 1) {
+      for (let i = 0; i < inputs.length; i += 1) inputValues[i] = inputs[i]!(state, this.#names[n]);
+      if (isBase) this.#replaceBaseView(n);
+      this.#readNode(n);
     }
-    this.writeVariables(row, isBase);
+    this.#writeVariables(row, isBase);
   }
 
-  private hasInputsOf(view: NodeView): boolean {
-    const { inputValues } = this;
+  #hasInputsOf(view: NodeView): boolean {
+    const inputValues = this.#inputValues;
     for (let i = 0; i < inputValues.length; i += 1)
       if (inputValues[i] !== view.inputValues[i]) return false;
     return true;
   }
 
-  private readNode(n: number): void {
-    const node = this.nodes[n];
-    const base = this.baseViews[n]!;
-    const hasSameInputs = this.hasInputsOf(base);
-    const fields = node === base.node && hasSameInputs ? base.mutableFields : this.allFields;
+  #readNode(n: number): void {
+    const node = this.#nodes[n];
+    const base = this.#baseViews[n]!;
+    const hasSameInputs = this.#hasInputsOf(base);
+    const fields = node === base.node && hasSameInputs ? base.mutableFields : this.#allFields;
     for (let i = 0; i < fields.length; i += 1) {
       const f = fields[i]!;
-      const field = this.fields[f]!;
+      const field = this.#fields[f]!;
       const value = (node as Record<PropertyKey, unknown>)[field.name];
       if (value !== base.fieldValues[f] || !(hasSameInputs || field.inputIndexes.length === 0))
-        this.setId(f, n, this.convert(field, value));
+        this.#setId(f, n, this.#convert(field, value));
     }
   }
 
-  private convert({ convert, inputIndexes }: Field, value: unknown): number {
-    return this.values.intern(convertWith(convert, value, this.inputValues, inputIndexes));
+  #convert({ convert, inputIndexes }: Field, value: unknown): number {
+    return this.#values.intern(convertWith(convert, value, this.#inputValues, inputIndexes));
   }
 
-  private setId(f: number, n: number, id: number): void {
-    const index = f * this.names.length + n;
-    if (this.ids[index] === id) return;
-    this.ids[index] = id;
-    this.isChanged[f] = 1;
+  #setId(f: number, n: number, id: number): void {
+    const index = f * this.#names.length + n;
+    if (this.#ids[index] === id) return;
+    this.#ids[index] = id;
+    this.#isChanged[f] = 1;
   }
 
-  private replaceBaseView(n: number): void {
-    const node = this.nodes[n] as object;
-    const previous = this.baseViews[n]!;
-    if (node === previous.node && this.hasInputsOf(previous)) return;
-    const cached = this.viewByNode.get(node);
+  #replaceBaseView(n: number): void {
+    const node = this.#nodes[n] as object;
+    const previous = this.#baseViews[n]!;
+    if (node === previous.node && this.#hasInputsOf(previous)) return;
+    const cached = this.#viewByNode.get(node);
     const view =
-      cached !== undefined && this.hasInputsOf(cached) ? cached : this.createView(node, previous);
-    this.baseViews[n] = view;
+      cached !== undefined && this.#hasInputsOf(cached) ? cached : this.#createView(node, previous);
+    this.#baseViews[n] = view;
     // `readNode` converts the mutable fields.
     for (let f = 0; f < view.ids.length; f += 1)
-      if (view.fieldValues[f] !== unknown) this.setId(f, n, view.ids[f]!);
+      if (view.fieldValues[f] !== unknown) this.#setId(f, n, view.ids[f]!);
   }
 
-  private createView(node: object, previous: NodeView): NodeView {
-    const hasSameInputs = this.hasInputsOf(previous);
+  #createView(node: object, previous: NodeView): NodeView {
+    const hasSameInputs = this.#hasInputsOf(previous);
     const fieldValues: unknown[] = [];
     const ids: number[] = [];
     const mutableFields: number[] = [];
-    for (const [f, field] of this.fields.entries()) {
+    for (const [f, field] of this.#fields.entries()) {
       const value = (node as Record<PropertyKey, unknown>)[field.name];
       const isSame = value === previous.fieldValues[f];
       const isImmutable = isSame || makeImmutable(value);
       fieldValues.push(isImmutable ? value : unknown);
       if (!isImmutable) mutableFields.push(f);
       if (isSame && (hasSameInputs || field.inputIndexes.length === 0)) ids.push(previous.ids[f]!);
-      else ids.push(isImmutable ? this.convert(field, value) : -1);
+      else ids.push(isImmutable ? this.#convert(field, value) : -1);
     }
     const isFixed = partsOfPlainData(node) !== undefined && seal(node);
-    const inputValues = this.inputValues.map(remembered);
+    const inputValues = this.#inputValues.map(remembered);
     const view = { node: isFixed ? node : unknown, inputValues, fieldValues, ids, mutableFields };
-    if (isFixed) this.viewByNode.set(node, view);
+    if (isFixed) this.#viewByNode.set(node, view);
     return view;
   }
 
-  private writeVariables(row: Int32Array, isBase: boolean): void {
-    const { fields, ids, baseIds, baseVariableIds, isChanged } = this;
-    const nodeCount = this.names.length;
+  #writeVariables(row: Int32Array, isBase: boolean): void {
+    const fields = this.#fields;
+    const ids = this.#ids;
+    const baseIds = this.#baseIds;
+    const baseVariableIds = this.#baseVariableIds;
+    const isChanged = this.#isChanged;
+    const nodeCount = this.#names.length;
     for (let f = 0; f < fields.length; f += 1) {
       let id = baseVariableIds[f]!;
       if (isChanged[f] === 1 || id < 0) {
         isChanged[f] = 0;
-        id = this.internVariable(f);
+        id = this.#internVariable(f);
         if (isBase) baseVariableIds[f] = id;
         for (let i = f * nodeCount; i < (f + 1) * nodeCount; i += 1) {
           if (isBase) baseIds[i] = ids[i]!;
@@ -290,9 +307,11 @@ class NodesReader implements ColumnReader {
     }
   }
 
-  private internVariable(f: number): number {
-    const { shape, nameIds, ids } = this;
-    const { store } = this.values;
+  #internVariable(f: number): number {
+    const shape = this.#shape;
+    const nameIds = this.#nameIds;
+    const ids = this.#ids;
+    const { store } = this.#values;
     const start = store.stackTop;
     for (let n = 0; n < nameIds.length; n += 1) {
       if (shape === undefined) store.push(nameIds[n]!);
@@ -301,8 +320,9 @@ class NodesReader implements ColumnReader {
     return shape === undefined ? store.finishFunction(start) : store.finishRecord(start, shape);
   }
 
-  private collectNodes(collection: Nodes<unknown>): void {
-    const { nodes, names } = this;
+  #collectNodes(collection: Nodes<unknown>): void {
+    const nodes = this.#nodes;
+    const names = this.#names;
     let count = 0;
     let hasSameNames = true;
     if (Array.isArray(collection)) {
@@ -322,36 +342,36 @@ class NodesReader implements ColumnReader {
         nodes[count++] = (collection as Readonly<Record<string, unknown>>)[name];
       }
     }
-    if (!hasSameNames || count !== names.length || this.isChanged.length === 0)
-      this.reset(namesOf(collection));
+    if (!hasSameNames || count !== names.length || this.#isChanged.length === 0)
+      this.#reset(namesOf(collection));
   }
 
   /** Forgets the base state, whose nodes had other names. */
-  private reset(names: readonly TlaValue[]): void {
-    const { shapes } = this.values.store;
-    this.nameIds = names.map((name) => this.values.intern(name));
-    this.shape = names.every((name) => typeof name === 'string')
+  #reset(names: readonly TlaValue[]): void {
+    const { shapes } = this.#values.store;
+    this.#nameIds = names.map((name) => this.#values.intern(name));
+    this.#shape = names.every((name) => typeof name === 'string')
       ? shapes.shapeOf(names.reduce((path, name) => path.step(name), shapes.root))
       : undefined;
-    this.names = names;
+    this.#names = names;
     const emptyView: NodeView = {
       node: unknown,
-      inputValues: this.inputs.map(() => unknown),
-      fieldValues: this.fields.map(() => unknown),
+      inputValues: this.#inputs.map(() => unknown),
+      fieldValues: this.#fields.map(() => unknown),
       ids: [],
       mutableFields: [],
     };
-    this.baseViews = names.map(() => emptyView);
-    this.baseIds = new Int32Array(this.fields.length * names.length).fill(-1);
-    this.ids = this.baseIds.slice();
-    this.baseVariableIds = new Int32Array(this.fields.length).fill(-1);
-    this.isChanged = new Uint8Array(this.fields.length);
+    this.#baseViews = names.map(() => emptyView);
+    this.#baseIds = new Int32Array(this.#fields.length * names.length).fill(-1);
+    this.#ids = this.#baseIds.slice();
+    this.#baseVariableIds = new Int32Array(this.#fields.length).fill(-1);
+    this.#isChanged = new Uint8Array(this.#fields.length);
   }
 }
 
 /** After an exception, the base state may be half replaced, so the object must be discarded. */
 export class IncrementalView {
-  private readonly readers: ColumnReader[] = [];
+  readonly #readers: ColumnReader[] = [];
 
   constructor(values: ValueTable, variableByColumn: ReadonlyMap<number, Variable<unknown>>) {
     const nodesReaders = new Map<FieldDeclaration['nodesOf'], NodesReader>();
@@ -362,17 +382,17 @@ export class IncrementalView {
         if (!nodesReaders.has(nodesOf)) nodesReaders.set(nodesOf, new NodesReader(values, nodesOf));
         nodesReaders.get(nodesOf)!.add(column, declaration);
       } else if (declaration?.kind === 'set') {
-        this.readers.push(new SetReader(values, column, declaration));
+        this.#readers.push(new SetReader(values, column, declaration));
       } else {
-        this.readers.push(new FunctionReader(values, column, variable));
+        this.#readers.push(new FunctionReader(values, column, variable));
       }
     }
-    this.readers.push(...nodesReaders.values());
+    this.#readers.push(...nodesReaders.values());
   }
 
   /** Writes the view of `state` to `row`. With `isBase`, the state becomes the base. */
   read(state: unknown, row: Int32Array, isBase: boolean): void {
-    const { readers } = this;
+    const readers = this.#readers;
     for (let i = 0; i < readers.length; i += 1) readers[i]!.read(state, row, isBase);
   }
 }

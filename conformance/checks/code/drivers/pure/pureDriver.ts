@@ -41,22 +41,24 @@ export class PureDriver implements Driver {
   readonly coverage: EdgeCoverage;
   readonly #runner: BehaviourRunner<unknown>;
   #execution: PureExecution | undefined;
+  readonly #options: DriverOptions;
 
   constructor(
     readonly graph: StateGraph,
     readonly binding: AnyBinding,
-    private readonly options: DriverOptions,
+    options: DriverOptions,
   ) {
+    this.#options = options;
     this.coverage = new EdgeCoverage(graph, binding.ignored);
     this.#runner = new BehaviourRunner(graph, binding, options);
   }
 
   get isStopped(): boolean {
-    return this.options.signal?.aborted === true;
+    return this.#options.signal?.aborted === true;
   }
 
   follow(path: Path, probe?: Probe): PathResult {
-    const { graph, options } = this;
+    const { graph } = this;
     const { start, edges } = path;
     const result = this.#runner.run({ ...traceOf(graph, path), choices: path.choices }, probe);
     const { steps, failure } = result;
@@ -64,7 +66,7 @@ export class PureDriver implements Driver {
     if (failure === undefined) return result;
     // A trace cannot list the actions that are enabled at the failure, so take them from the graph.
     const node = steps === 0 ? start : graph.edgeTarget[edges[steps - 1]!]!;
-    const locator = new FailureLocator(graph, options.parameterNames, new Int32Array(0));
+    const locator = new FailureLocator(graph, this.#options.parameterNames, new Int32Array(0));
     const isMismatch = failure.step !== 0 && failure.kind !== 'history';
     const enabled = isMismatch ? { enabled: locator.enabledCalls([node]) } : {};
     const choices = path.choices && { choices: path.choices };
@@ -78,9 +80,14 @@ export class PureDriver implements Driver {
 
   execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
     if (this.#execution === undefined) {
-      const { graph, binding, options, coverage } = this;
-      const context = new PureReplayContext(graph, binding, { ...options, stopAfter: 1 }, coverage);
-      this.#execution = new PureExecution(context, this.options.histories);
+      const { graph, binding, coverage } = this;
+      const context = new PureReplayContext(
+        graph,
+        binding,
+        { ...this.#options, stopAfter: 1 },
+        coverage,
+      );
+      this.#execution = new PureExecution(context, this.#options.histories);
     }
     return this.#execution.run(start, steer);
   }
@@ -109,11 +116,12 @@ class PureExecution implements Execution {
    * that state is expanded.
    */
   #matchedBranches: Branch[] | undefined;
+  readonly #context: PureReplayContext<unknown>;
+  readonly #histories: PathJudge | undefined;
 
-  constructor(
-    private readonly context: PureReplayContext<unknown>,
-    private readonly histories: PathJudge | undefined,
-  ) {
+  constructor(context: PureReplayContext<unknown>, histories: PathJudge | undefined) {
+    this.#context = context;
+    this.#histories = histories;
     this.#row = new Int32Array(context.width).fill(-1);
     this.#expansion = new Expansion(context, (step, state) =>
       this.#matchedBranches!.push({ ...step, state }),
@@ -121,23 +129,23 @@ class PureExecution implements Execution {
   }
 
   async run(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
-    const log = (this.context.log = new FailureLog(1));
+    const log = (this.#context.log = new FailureLog(1));
     [this.nodes, this.#path, this.#matchedBranches] = [[start], [], undefined];
     try {
       await steer(this);
     } catch (error) {
       if (error instanceof BindingCallError)
-        this.context.reportException(error, undefined, () => ({}));
+        this.#context.reportException(error, undefined, () => ({}));
       else if (!(error instanceof FailureLogged)) throw error;
     }
-    const failure = log.failures[0] ?? this.histories?.judge(this.context.locator, this.#path);
+    const failure = log.failures[0] ?? this.#histories?.judge(this.#context.locator, this.#path);
     const steps = this.#path.length;
     return failure ? { steps, verdict: 'violation', failure } : { steps, verdict: 'ok' };
   }
 
   checkInitial(): void {
-    const starts = this.#starts ?? this.context.compareInitial();
-    if (this.context.log.total > 0) throw new FailureLogged();
+    const starts = this.#starts ?? this.#context.compareInitial();
+    if (this.#context.log.total > 0) throw new FailureLogged();
     this.#starts = starts;
     // Several initial states of the code may match the same node, so use them in rotation.
     const matching = starts.filter(({ node }) => node === this.nodes[0]);
@@ -150,7 +158,7 @@ class PureExecution implements Execution {
 
   branches(): readonly Branch[] {
     if (this.#matchedBranches !== undefined) return this.#matchedBranches;
-    const { context } = this;
+    const context = this.#context;
     const node = this.nodes[0]!;
     const location = (): ReturnType<FailureLocator['describeNode']> =>
       context.locator.describeNode(node, this.#path);
@@ -170,13 +178,13 @@ class PureExecution implements Execution {
 
   continueWith({ state, ...step }: Branch): void {
     this.#path.push(step);
-    this.nodes = [this.context.graph.edgeTarget[step.edge]!];
+    this.nodes = [this.#context.graph.edgeTarget[step.edge]!];
     [this.#state, this.#matchedBranches] = [state, undefined];
   }
 
   initialStates(): Observation[] {
-    const states = this.context.initialStates();
-    if (this.context.log.total > 0) throw new FailureLogged();
+    const states = this.#context.initialStates();
+    if (this.#context.log.total > 0) throw new FailureLogged();
     return states.map((state) => this.#observe(state));
   }
 
@@ -186,7 +194,7 @@ class PureExecution implements Execution {
   }
 
   results(from: Observation, { label }: { label: EdgeLabel }, wanted?: Int32Array): Observation[] {
-    const { invoker, reader } = this.context;
+    const { invoker, reader } = this.#context;
     const results: Observation[] = [];
     const isSealed = seal(from.state);
     reader.prepareStepsFrom(from.state);
@@ -200,14 +208,14 @@ class PureExecution implements Execution {
   }
 
   decode(state: ModelState): Observation | undefined {
-    const { binding, options } = this.context;
+    const { binding, options } = this.#context;
     if (binding.decode === undefined) return undefined;
     return this.#observe(callBinding('decode', () => binding.decode!(state, options.constants)));
   }
 
   #observe(state: unknown): Observation {
-    const row = new Int32Array(this.context.width).fill(-1);
-    if (!this.context.readRow(state, row, () => ({}))) throw new FailureLogged();
+    const row = new Int32Array(this.#context.width).fill(-1);
+    if (!this.#context.readRow(state, row, () => ({}))) throw new FailureLogged();
     return { row, state };
   }
 }

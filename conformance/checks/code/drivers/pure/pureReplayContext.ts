@@ -96,11 +96,11 @@ export class PureReplayContext<S> {
       codeRows.push(row);
       const nodes = [...this.graph.initial].filter((node) => this.matchesNode(row, node));
       matched.push(...nodes.map((node) => ({ state, node })));
-      if (nodes.length === 0) this.reportExtraInitial(row);
+      if (nodes.length === 0) this.#reportExtraInitial(row);
     }
     const covered = new Set(matched.map(({ node }) => node));
     for (const node of this.graph.initial) {
-      if (!covered.has(node)) this.reportMissingInitial(node, codeRows);
+      if (!covered.has(node)) this.#reportMissingInitial(node, codeRows);
     }
     return matched;
   }
@@ -118,7 +118,7 @@ export class PureReplayContext<S> {
       return true;
     } catch (error) {
       if (error instanceof BindingCallError) this.reportException(error, undefined, location);
-      else if (error instanceof ViewError) this.reportInvalidView(error, location);
+      else if (error instanceof ViewError) this.#reportInvalidView(error, location);
       else throw error;
       return false;
     }
@@ -143,7 +143,7 @@ export class PureReplayContext<S> {
     }));
   }
 
-  private reportInvalidView(error: ViewError, location: LazyLocation): void {
+  #reportInvalidView(error: ViewError, location: LazyLocation): void {
     this.log.add('view', undefined, () => ({
       kind: 'view',
       summary: error.summary,
@@ -178,7 +178,7 @@ export class PureReplayContext<S> {
     return states;
   }
 
-  private reportExtraInitial(row: Int32Array): void {
+  #reportExtraInitial(row: Int32Array): void {
     this.log.add('init', undefined, () => {
       const rows = [...this.graph.initial].map((node) => this.locator.row(node));
       const nearestRow = this.locator.nearest(row, rows);
@@ -193,7 +193,7 @@ export class PureReplayContext<S> {
     });
   }
 
-  private reportMissingInitial(node: number, codeRows: readonly Int32Array[]): void {
+  #reportMissingInitial(node: number, codeRows: readonly Int32Array[]): void {
     this.log.add('init', undefined, () => {
       const row = this.locator.row(node);
       const nearestRow = this.locator.nearest(row, codeRows);

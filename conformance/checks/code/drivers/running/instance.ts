@@ -181,18 +181,21 @@ export class Instance<S> {
   callCount = 0;
   /** What `choices` has returned last. */
   lastChoices: readonly unknown[] = noChoice;
+  readonly #factory: InstanceFactory<S>;
 
   constructor(
-    private readonly factory: InstanceFactory<S>,
+    factory: InstanceFactory<S>,
     readonly subject: S,
     /** Present if the binding is deterministic. */
     readonly runtime: SubjectRuntime | undefined,
-  ) {}
+  ) {
+    this.#factory = factory;
+  }
 
   /** A binding without a spec need not have `observe`. */
   observe(): Awaitable<CodeView> {
     const observe = (): Awaitable<CodeView> =>
-      this.invoke('observe', () => this.factory.binding.observe?.(this.subject));
+      this.#invoke('observe', () => this.#factory.binding.observe?.(this.subject));
     const { runtime } = this;
     // Let background work finish first, and attribute any error or timeout to the last action.
     return runtime === undefined ? observe() : this.settle().then(observe);
@@ -200,15 +203,15 @@ export class Instance<S> {
 
   /** Equal for instances to which the binding's `key` gives the same data. */
   async key(): Promise<string> {
-    const { binding } = this.factory;
-    return digestOfKey(await this.invoke('key', () => binding.key!(this.subject)), binding.name);
+    const { binding } = this.#factory;
+    return digestOfKey(await this.#invoke('key', () => binding.key!(this.subject)), binding.name);
   }
 
   /** The candidates for the action's choice, in the binding's order. */
   choices({ choices, args, label }: Call<S>): Awaitable<readonly unknown[]> {
     if (choices === undefined) return noChoice;
-    const { constants } = this.factory.options;
-    const candidates = this.invoke('choices', () => choices(this.subject, args, constants));
+    const { constants } = this.#factory.options;
+    const candidates = this.#invoke('choices', () => choices(this.subject, args, constants));
     const toList = (result: unknown): readonly unknown[] =>
       (this.lastChoices = [...checkedChoices(label.action, result)]);
     return isPromise(candidates) ? candidates.then(toList) : toList(candidates);
@@ -221,14 +224,14 @@ export class Instance<S> {
   perform({ action, args }: Call<S>, choice: unknown): Awaitable<boolean | string> {
     if (action === undefined) return false;
     this.callCount += 1;
-    const { constants } = this.factory.options;
+    const { constants } = this.#factory.options;
     const call = (): unknown => action(this.subject, args, choice, constants);
-    const result = this.invoke('action', call, choice);
+    const result = this.#invoke('action', call, choice);
     return isPromise(result) ? result.then(toStepResult) : toStepResult(result);
   }
 
-  private noteTimers(): void {
-    const { conduct } = this.factory.options;
+  #noteTimers(): void {
+    const { conduct } = this.#factory.options;
     if (conduct === undefined || this.runtime === undefined) return;
     const { nextDelayMs, longestFiredMs } = this.runtime.clock;
     conduct.pendingTimerMs = Math.max(conduct.pendingTimerMs, nextDelayMs);
@@ -240,7 +243,7 @@ export class Instance<S> {
    * call paused. `onEnded` is called when the result is set.
    */
   begin({ action, args }: Call<S>, choice: unknown, onEnded: () => void): OpenCall {
-    const { constants } = this.factory.options;
+    const { constants } = this.#factory.options;
     const open: OpenCall = { immediate: true };
     // If the action's promise is already settled, its callback runs before this marker.
     let hasMarkerRun = false;
@@ -271,12 +274,12 @@ export class Instance<S> {
 
   /** Resolves when the runtime, if there is one, has nothing left to run. */
   async settle(): Promise<void> {
-    await this.withTimeLimit('action', () => this.runtime?.settle());
+    await this.#withTimeLimit('action', () => this.runtime?.settle());
   }
 
   async stop(): Promise<void> {
-    const { binding } = this.factory;
-    this.noteTimers();
+    const { binding } = this.#factory;
+    this.#noteTimers();
     if (this.runtime !== undefined) this.runtime.hasBegunStop = true;
     let timer: NodeJS.Timeout | undefined;
     const stop = (): unknown => {
@@ -288,7 +291,7 @@ export class Instance<S> {
       return Promise.race([stopped, abandoned]);
     };
     try {
-      if (binding.stop !== undefined) await this.invoke('stop', stop);
+      if (binding.stop !== undefined) await this.#invoke('stop', stop);
     } finally {
       realTimers.clearTimeout(timer);
       this.runtime?.close();
@@ -297,23 +300,19 @@ export class Instance<S> {
     if (isGuardError(this.runtime?.error)) throw this.runtime.error;
   }
 
-  private invoke<T>(phase: BindingPhase, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
+  #invoke<T>(phase: BindingPhase, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
     const { runtime } = this;
-    return this.withTimeLimit(
+    return this.#withTimeLimit(
       phase,
       runtime === undefined ? call : () => runtime.run(call, phase === 'action'),
       choice,
     );
   }
 
-  private withTimeLimit<T>(
-    phase: BindingPhase,
-    call: () => Awaitable<T>,
-    choice?: unknown,
-  ): Awaitable<T> {
+  #withTimeLimit<T>(phase: BindingPhase, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
     const toError = (error: unknown): Error => toCallError(phase, error, choice);
     try {
-      return this.factory.limit.enforce(phase, call(), { toError });
+      return this.#factory.limit.enforce(phase, call(), { toError });
     } catch (error) {
       throw toError(error);
     }

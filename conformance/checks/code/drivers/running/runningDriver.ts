@@ -53,31 +53,35 @@ class PathRun<S> {
   /**
    * For each step: how often each attempt left the path, and the states that it reached instead.
    */
-  private readonly deviationCounts = new Map<number, Map<string, number>>();
-  private readonly deviatingRows = new Map<number, Int32Array[]>();
+  readonly #deviationCounts = new Map<number, Map<string, number>>();
+  readonly #deviatingRows = new Map<number, Int32Array[]>();
   /** The keys of the probe's choices that the code has already taken with an allowed result. */
-  private readonly probedChoices = new Set<string>();
+  readonly #probedChoices = new Set<string>();
   /**
    * The index of the step before which the code is observed after each refused call, to find the
    * one that changed its state. -1 if there is none.
    */
-  private refusalCheckStep = -1;
+  #refusalCheckStep = -1;
   /** For a remote instance: whether the disabled actions are called, for each announced step. */
-  private checksDisabledAtStep: boolean[] = [];
-  private readonly announcedNodes = new Set<number>();
+  #checksDisabledAtStep: boolean[] = [];
+  readonly #announcedNodes = new Set<number>();
+  readonly #driver: RunningDriver<S>;
+  readonly #path: Path;
+  readonly #probe: Probe | undefined;
 
-  constructor(
-    private readonly driver: RunningDriver<S>,
-    private readonly path: Path,
-    private readonly probe?: Probe,
-  ) {}
+  constructor(driver: RunningDriver<S>, path: Path, probe?: Probe) {
+    this.#driver = driver;
+    this.#path = path;
+    this.#probe = probe;
+  }
 
   async run(): Promise<PathResult> {
-    const { driver, path } = this;
+    const driver = this.#driver;
+    const path = this.#path;
     for (let restarts = 0; restarts <= restartsMax && !driver.isStopped; restarts += 1) {
       let progress = 'on-path' as Progress;
       const result = await driver.execute(path.start, async (session) => {
-        progress = await this.runOnce(session);
+        progress = await this.#runOnce(session);
         if (progress !== 'restart') await session.settle();
       });
       if (result.verdict !== 'ok' || progress === 'on-path') return result;
@@ -86,13 +90,14 @@ class PathRun<S> {
     return { verdict: 'unknown', steps: 0 };
   }
 
-  private async runOnce(session: Session<S>): Promise<Progress> {
-    const { driver, path } = this;
+  async #runOnce(session: Session<S>): Promise<Progress> {
+    const driver = this.#driver;
+    const path = this.#path;
     if (driver.isRemote) {
-      this.checksDisabledAtStep = [];
-      this.announcedNodes.clear();
+      this.#checksDisabledAtStep = [];
+      this.#announcedNodes.clear();
       const starts = Array.from(driver.graph.initial);
-      this.announce(
+      this.#announce(
         session,
         starts.filter((node) => driver.sameView(node, path.start)),
       );
@@ -100,11 +105,11 @@ class PathRun<S> {
     await session.checkInitial();
     if (!session.checkRequestedStart()) return 'diverged';
     for (let stepIndex = 0; !driver.isStopped; stepIndex += 1) {
-      const isChecked = this.checkDisabledAt(session, stepIndex);
+      const isChecked = this.#checkDisabledAt(session, stepIndex);
       if (isChecked !== true && !(await isChecked)) return 'restart';
       if (stepIndex === path.edges.length)
-        return (await this.callProbe(session)) ? 'on-path' : 'restart';
-      const progress = await this.step(session, stepIndex);
+        return (await this.#callProbe(session)) ? 'on-path' : 'restart';
+      const progress = await this.#step(session, stepIndex);
       if (progress !== 'on-path') return progress;
     }
     return 'on-path';
@@ -115,12 +120,14 @@ class PathRun<S> {
    * This also decides at which steps the disabled actions are called, so that the announcement is
    * exact.
    */
-  private announce(session: Session<S>, from: Nodes): void {
-    const { driver, checksDisabledAtStep, announcedNodes } = this;
+  #announce(session: Session<S>, from: Nodes): void {
+    const driver = this.#driver;
+    const checksDisabledAtStep = this.#checksDisabledAtStep;
+    const announcedNodes = this.#announcedNodes;
     const isNew = (node: number): boolean =>
       driver.offered[node] !== 1 && !announcedNodes.has(node);
     for (let nodes: Nodes | undefined = from; nodes !== undefined;) {
-      const edge = this.path.edges[checksDisabledAtStep.length] ?? -1;
+      const edge = this.#path.edges[checksDisabledAtStep.length] ?? -1;
       const checksDisabled: boolean =
         driver.offers && nodes.some(isNew) && !nodes.some((node) => driver.isLeaf(node));
       if (checksDisabled) for (const node of nodes) announcedNodes.add(node);
@@ -130,36 +137,40 @@ class PathRun<S> {
   }
 
   /** Calls the disabled actions, once per node. Returns false if the path must be run again. */
-  private checkDisabledAt(session: Session<S>, stepIndex: number): Awaitable<boolean> {
-    const { driver, refusalCheckStep } = this;
+  #checkDisabledAt(session: Session<S>, stepIndex: number): Awaitable<boolean> {
+    const driver = this.#driver;
+    const refusalCheckStep = this.#refusalCheckStep;
     const { nodes } = session;
-    if (driver.isRemote && stepIndex === this.checksDisabledAtStep.length)
-      this.announce(session, nodes);
+    if (driver.isRemote && stepIndex === this.#checksDisabledAtStep.length)
+      this.#announce(session, nodes);
     const needsCheck =
-      this.checksDisabledAtStep[stepIndex] ??
+      this.#checksDisabledAtStep[stepIndex] ??
       (refusalCheckStep === stepIndex || nodes.some((node) => driver.offered[node] !== 1));
     if (!driver.offers || !needsCheck || nodes.some((node) => driver.isLeaf(node))) return true;
     for (const node of nodes) driver.offered[node] = 1;
-    return this.callDisabled(session, stepIndex);
+    return this.#callDisabled(session, stepIndex);
   }
 
-  private async callDisabled(session: Session<S>, stepIndex: number): Promise<boolean> {
-    const { driver, refusalCheckStep } = this;
+  async #callDisabled(session: Session<S>, stepIndex: number): Promise<boolean> {
+    const refusalCheckStep = this.#refusalCheckStep;
     // Observing a remote instance costs nothing, because its state comes with each reply.
-    if (await session.checkDisabled(refusalCheckStep === stepIndex || driver.isRemote)) return true;
+    if (await session.checkDisabled(refusalCheckStep === stepIndex || this.#driver.isRemote))
+      return true;
     if (refusalCheckStep === stepIndex) await session.rejectChangeAfterRefusals();
-    this.refusalCheckStep = stepIndex;
+    this.#refusalCheckStep = stepIndex;
     return false;
   }
 
   /** Calls the probe with every choice. Returns false if the remaining ones need a new instance. */
-  private async callProbe(session: Session<S>): Promise<boolean> {
-    const { driver, probe, probedChoices } = this;
+  async #callProbe(session: Session<S>): Promise<boolean> {
+    const driver = this.#driver;
+    const probe = this.#probe;
+    const probedChoices = this.#probedChoices;
     if (probe === undefined) return true;
     const { allowed } = probe;
     const call = driver.instances.call(probe.label);
     const choices = await session.instance.choices(call);
-    for (const i of this.orderOf(choices, this.path.edges.length)) {
+    for (const i of this.#orderOf(choices, this.#path.edges.length)) {
       const choice = choices[i];
       const key = choiceKey(driver.graph.values, choice, i);
       if (probedChoices.has(key)) continue;
@@ -183,16 +194,16 @@ class PathRun<S> {
     return true;
   }
 
-  private async step(session: Session<S>, stepIndex: number): Promise<Progress> {
-    const { driver, path } = this;
-    const edge = path.edges[stepIndex]!;
+  async #step(session: Session<S>, stepIndex: number): Promise<Progress> {
+    const driver = this.#driver;
+    const edge = this.#path.edges[stepIndex]!;
     const calls = driver.candidateCalls(edge);
     const refused: string[] = [];
     const triesMax = calls.length > 1 || session.mayDecline ? 1 : 2;
-    const counts = this.deviationCounts.get(stepIndex);
+    const counts = this.#deviationCounts.get(stepIndex);
     const hasChoices = calls.length !== 1 || calls[0]!.choices !== undefined;
     const attempts = hasChoices
-      ? await this.listAttempts(session, stepIndex, calls)
+      ? await this.#listAttempts(session, stepIndex, calls)
       : [{ call: calls[0]!, choice: undefined, key: '' }];
     for (const attempt of attempts) {
       const { call, choice, key } = attempt;
@@ -203,32 +214,32 @@ class PathRun<S> {
         refused.push(callText(driver.graph, call.label));
         continue;
       }
-      if (this.isOnPath(session, stepIndex, attempt, await session.observe())) return 'on-path';
-      this.deviationCounts.set(
+      if (this.#isOnPath(session, stepIndex, attempt, await session.observe())) return 'on-path';
+      this.#deviationCounts.set(
         stepIndex,
         (counts ?? new Map<string, number>()).set(key, count + 1),
       );
       return 'restart';
     }
     if (await session.tryStutter(edge)) return 'on-path';
-    if (!session.mayDecline && this.isRequired(session.nodes, edge)) {
-      const missing = missingEdge(driver.graph, edge, this.deviatingRows.get(stepIndex));
+    if (!session.mayDecline && this.#isRequired(session.nodes, edge)) {
+      const missing = missingEdge(driver.graph, edge, this.#deviatingRows.get(stepIndex));
       throw new RejectionError({ ...missing, refused: [...new Set(refused)] });
     }
     if (session.mayDecline && refused.length > 0) await session.checkRefusal(calls[0]!.label);
     return 'diverged';
   }
 
-  private isOnPath(
+  #isOnPath(
     session: Session<S>,
     stepIndex: number,
     attempt: Attempt<S>,
     observed: Int32Array,
   ): boolean {
-    const { driver, path } = this;
+    const driver = this.#driver;
     const { choice, key } = attempt;
     const call = session.performedCall!;
-    const edge = path.edges[stepIndex]!;
+    const edge = this.#path.edges[stepIndex]!;
     const edges = session.matchingEdges(
       call === attempt.call ? driver.graph.edgeLabel[edge]! : call.label,
     );
@@ -241,9 +252,9 @@ class PathRun<S> {
     if (driver.isFullGraph && edges.length === 0)
       session.rejectAsForbidden(call.label, choice, true);
     if (edges.length === 1) driver.coverage.cover(edges[0]!);
-    const rows = this.deviatingRows.get(stepIndex) ?? [];
+    const rows = this.#deviatingRows.get(stepIndex) ?? [];
     if (rows.length < deviatingRowsMax)
-      this.deviatingRows.set(stepIndex, [...rows, observed.slice()]);
+      this.#deviatingRows.set(stepIndex, [...rows, observed.slice()]);
     return false;
   }
 
@@ -251,8 +262,8 @@ class PathRun<S> {
    * Whether the code must be able to take this edge: each of the possible nodes has a step with the
    * same label and the same visible result.
    */
-  private isRequired(nodes: Nodes, edge: number): boolean {
-    const { driver } = this;
+  #isRequired(nodes: Nodes, edge: number): boolean {
+    const driver = this.#driver;
     const { edgeLabel, edgeTarget } = driver.graph;
     return nodes.every((node) =>
       edgesOf(driver, [node], edgeLabel[edge]).some((other) =>
@@ -262,10 +273,10 @@ class PathRun<S> {
   }
 
   /** The positions of the choices. That of the one which the path names for this step comes first. */
-  private orderOf(choices: readonly unknown[], stepIndex: number): number[] {
+  #orderOf(choices: readonly unknown[], stepIndex: number): number[] {
     const positions = choices.map((_, i) => i);
-    const wanted = this.path.choices?.[stepIndex];
-    const { values } = this.driver.graph;
+    const wanted = this.#path.choices?.[stepIndex];
+    const { values } = this.#driver.graph;
     const index = wanted
       ? choices.findIndex((each, i) => choiceText(values, each, i) === wanted)
       : -1;
@@ -273,18 +284,18 @@ class PathRun<S> {
   }
 
   /** The calls and choices that may take this edge. An attempt that took it before comes first. */
-  private async listAttempts(
+  async #listAttempts(
     session: Session<S>,
     stepIndex: number,
     calls: readonly Call<S>[],
   ): Promise<readonly Attempt<S>[]> {
-    const edge = this.path.edges[stepIndex]!;
-    const { graph, choiceKeyByEdge } = this.driver;
+    const edge = this.#path.edges[stepIndex]!;
+    const { graph, choiceKeyByEdge } = this.#driver;
     const attempts: Attempt<S>[] = [];
     for (const [callIndex, call] of calls.entries()) {
       const listed = session.instance.choices(call);
       const choices = isPromise(listed) ? await listed : listed;
-      for (const i of this.orderOf(choices, stepIndex)) {
+      for (const i of this.#orderOf(choices, stepIndex)) {
         const key = `${callIndex} ${choiceKey(graph.values, choices[i], i)}`;
         attempts.push({ call, choice: choices[i], key });
       }
@@ -424,24 +435,24 @@ export class RunningDriver<S> implements Driver {
       if (isEnabled.has(label)) continue;
       if (this.options.detours?.avoids(this.graph, nodes, label, false)) continue;
       const call = this.call(label);
-      if (call.action !== undefined && !this.hasEnabledOutcome(call, enabled)) disabled.push(call);
+      if (call.action !== undefined && !this.#hasEnabledOutcome(call, enabled)) disabled.push(call);
     }
     return disabled;
   }
 
   /** Actions that share a function are outcomes of one call, which is legal if any is enabled. */
-  private hasEnabledOutcome({ action, label }: Call<S>, enabled: readonly number[]): boolean {
+  #hasEnabledOutcome({ action, label }: Call<S>, enabled: readonly number[]): boolean {
     return enabled.some((labelIndex) => {
       const other = this.call(labelIndex);
       const isOutcome = other.action === action && other.label.action !== label.action;
-      return isOutcome && this.sameArguments(other.label, label);
+      return isOutcome && this.#sameArguments(other.label, label);
     });
   }
 
   /** Returns the call of `action`, the reported outcome, with the same arguments as `call`. */
   outcome(call: Call<S>, action: string): Call<S> {
     const label = this.graph.labels.find(
-      (each) => each.action === action && this.sameArguments(each, call.label),
+      (each) => each.action === action && this.#sameArguments(each, call.label),
     );
     if (label !== undefined) return this.instances.call(label);
     if (!this.isFullGraph) return this.instances.call({ action, args: call.label.args });
@@ -452,7 +463,7 @@ export class RunningDriver<S> implements Driver {
     );
   }
 
-  private sameArguments({ args }: EdgeLabel, other: EdgeLabel): boolean {
+  #sameArguments({ args }: EdgeLabel, other: EdgeLabel): boolean {
     const { values } = this.graph;
     const isSame = (arg: TlaValue, i: number): boolean =>
       values.intern(arg) === values.intern(other.args[i]!);

@@ -73,24 +73,26 @@ export class Session<S> implements Execution {
   /** The most recent call since the last step, for failure reports. */
   lastRequest: RequestedCall | undefined;
   /** Whether the latest call returned an `outcome`. */
-  private hasNamedOutcome = false;
+  #hasNamedOutcome = false;
   /**
    * The call that the code last performed. With several outcomes, it may not be the requested one.
    */
   performedCall: Call<S> | undefined;
   /** The number of steps before `settle` was called. */
-  private settledFrom: number | undefined;
+  #settledFrom: number | undefined;
   /** The latest observation. */
-  private readonly observedRow: Int32Array;
+  readonly #observedRow: Int32Array;
+  /** The initial node that was requested. */
+  readonly #requestedStart: number;
 
   private constructor(
     readonly driver: RunningDriver<S>,
     readonly instance: Instance<S>,
-    /** The initial node that was requested. */
-    private readonly requestedStart: number,
+    requestedStart: number,
   ) {
+    this.#requestedStart = requestedStart;
     this.row = new Int32Array(driver.width).fill(-1);
-    this.observedRow = new Int32Array(driver.width).fill(-1);
+    this.#observedRow = new Int32Array(driver.width).fill(-1);
   }
 
   static async start<S>(
@@ -141,7 +143,7 @@ export class Session<S> implements Execution {
   }
 
   get stepsBeforeRest(): number {
-    return this.settledFrom ?? this.steps.length;
+    return this.#settledFrom ?? this.steps.length;
   }
 
   /**
@@ -170,11 +172,11 @@ export class Session<S> implements Execution {
     const observed = this.instance.observe();
     const view = isPromise(observed) ? await observed : observed;
     checkView(driver.binding, driver.graph.variables, view);
-    this.row.set(this.read(view));
+    this.row.set(this.#read(view));
     this.nodes = Array.from(driver.graph.initial).filter((node) =>
       driver.matchesNode(this.row, node),
     );
-    if (this.nodes.length === 0) this.rejectInitial('extra');
+    if (this.nodes.length === 0) this.#rejectInitial('extra');
   }
 
   /**
@@ -182,18 +184,18 @@ export class Session<S> implements Execution {
    * code that refines its spec, and throws for any other.
    */
   checkRequestedStart(): boolean {
-    const isRequested = this.nodes.includes(this.requestedStart);
+    const isRequested = this.nodes.includes(this.#requestedStart);
     if (isRequested || this.mayDecline) return isRequested;
-    return this.rejectInitial('missing');
+    return this.#rejectInitial('missing');
   }
 
-  private rejectInitial(state: 'extra' | 'missing'): never {
+  #rejectInitial(state: 'extra' | 'missing'): never {
     throw new RejectionError({
       kind: 'init',
       summary: state === 'extra' ? extraInitialState : missingInitialState,
       ...(state === 'extra' && { isExtraInitial: true }),
       rows: [this.row.slice()],
-      expectedNode: this.requestedStart,
+      expectedNode: this.#requestedStart,
       refused: [],
     });
   }
@@ -260,7 +262,7 @@ export class Session<S> implements Execution {
     const { driver, nodes: nodesBefore } = this;
     if (driver.binding.settle === undefined || driver.options.settles !== true) return;
     const rowBefore = this.row.slice();
-    this.settledFrom = this.steps.length;
+    this.#settledFrom = this.steps.length;
     await settle(driver, {
       nodes: () => (driver.isFullGraph ? this.nodes : undefined),
       choices: (call) => this.instance.choices(call),
@@ -285,19 +287,19 @@ export class Session<S> implements Execution {
   async initialStates(): Promise<Observation[]> {
     const view = await this.instance.observe();
     checkView(this.driver.binding, this.driver.graph.variables, view);
-    this.row.set(this.read(view));
+    this.row.set(this.#read(view));
     return [{ row: this.row.slice() }];
   }
 
   async choiceKeys(label: EdgeLabel): Promise<string[]> {
-    return [...(await this.choicesByKey(label)).keys()];
+    return [...(await this.#choicesByKey(label)).keys()];
   }
 
   async results(
     _from: Observation,
     { label, choiceKey: key }: { readonly label: EdgeLabel; readonly choiceKey: string },
   ): Promise<Observation[]> {
-    const choices = await this.choicesByKey(label);
+    const choices = await this.#choicesByKey(label);
     if (!choices.has(key)) return [];
     const result = await this.instance.perform(this.driver.instances.call(label), choices.get(key));
     if (result === false) return this.checkRefusal(label).then(() => []);
@@ -305,7 +307,7 @@ export class Session<S> implements Execution {
     return [{ row: this.row.slice(), ...(result !== true && { outcome: result }) }];
   }
 
-  private async choicesByKey(label: EdgeLabel): Promise<Map<string, unknown>> {
+  async #choicesByKey(label: EdgeLabel): Promise<Map<string, unknown>> {
     const { graph, instances } = this.driver;
     const choices = await this.instance.choices(instances.call(label));
     return new Map(choices.map((each, i) => [choiceKey(graph.values, each, i), each]));
@@ -346,26 +348,26 @@ export class Session<S> implements Execution {
     this.lastRequest = { label: call.label, choice };
     const result = this.instance.perform(call, choice);
     return isPromise(result)
-      ? result.then((each) => this.recordResult(call, each))
-      : this.recordResult(call, result);
+      ? result.then((each) => this.#recordResult(call, each))
+      : this.#recordResult(call, result);
   }
 
-  private recordResult(call: Call<S>, result: boolean | string): boolean {
+  #recordResult(call: Call<S>, result: boolean | string): boolean {
     this.performedCall = typeof result === 'string' ? this.driver.outcome(call, result) : call;
-    this.hasNamedOutcome = typeof result === 'string';
+    this.#hasNamedOutcome = typeof result === 'string';
     return result !== false;
   }
 
   /** Observes the code. The next observation overwrites the returned array. */
   async observe(): Promise<Int32Array> {
     const observed = this.instance.observe();
-    return this.read(isPromise(observed) ? await observed : observed);
+    return this.#read(isPromise(observed) ? await observed : observed);
   }
 
   /** Records that one of these edges led to the latest observation. */
   recordStep(edges: readonly number[], call: Call<S>, choice: unknown): void {
     this.lastRequest = undefined;
-    this.row.set(this.observedRow);
+    this.row.set(this.#observedRow);
     this.nodes = targetNodes(this.driver, edges);
     this.steps.push({ edges, choice, position: this.instance.lastChoices.indexOf(choice) });
     try {
@@ -408,7 +410,8 @@ export class Session<S> implements Execution {
 
   /** The edges with this label that lead to the latest observation. */
   matchingEdges(label: number | EdgeLabel): number[] {
-    const { driver, observedRow } = this;
+    const { driver } = this;
+    const observedRow = this.#observedRow;
     const { labels, edgeLabel, edgeOffset, edgeTarget } = driver.graph;
     const edges: number[] = [];
     for (const node of this.nodes) {
@@ -423,7 +426,7 @@ export class Session<S> implements Execution {
   }
 
   isUnchanged(): boolean {
-    return this.driver.reader.equal(this.observedRow, this.row, 0);
+    return this.driver.reader.equal(this.#observedRow, this.row, 0);
   }
 
   /** Checks that refusing `label` has left the state unchanged. */
@@ -445,11 +448,11 @@ export class Session<S> implements Execution {
   ): never {
     const { graph } = this.driver;
     const successors = allowed ?? edgesOf(this.driver, this.nodes, graph.labels.indexOf(label));
-    const step = { choice, row: this.observedRow, isEnabled: successors.length > 0 };
+    const step = { choice, row: this.#observedRow, isEnabled: successors.length > 0 };
     const forbidden = forbiddenStep(graph, label, {
       ...step,
       isStateUnchanged: this.isUnchanged(),
-      isOutcome: this.hasNamedOutcome,
+      isOutcome: this.#hasNamedOutcome,
       checksAtRest: this.driver.binding.settle !== undefined,
     });
     const summary = `the code refused ${callText(graph, label)} here, but its state changed`;
@@ -460,10 +463,10 @@ export class Session<S> implements Execution {
     });
   }
 
-  private read(view: CodeView): Int32Array {
+  #read(view: CodeView): Int32Array {
     try {
-      this.driver.reader.read(view, this.observedRow);
-      return this.observedRow;
+      this.driver.reader.read(view, this.#observedRow);
+      return this.#observedRow;
     } catch (error) {
       if (!(error instanceof ViewError)) throw error;
       const summary = `the observed state is not a TLA+ value: ${error.message}`;

@@ -25,18 +25,20 @@ export class StartTimes {
   #running = 0;
   #planned: number | undefined;
   #timer: NodeJS.Timeout | undefined;
+  readonly #countPlanned: () => number;
+  readonly #onSlow: () => void;
 
   /** `countPlanned` gives a lower bound on the starts. It is called only if they are slow. */
-  constructor(
-    private readonly countPlanned: () => number,
-    private readonly onSlow: () => void,
-  ) {}
+  constructor(countPlanned: () => number, onSlow: () => void) {
+    this.#countPlanned = countPlanned;
+    this.#onSlow = onSlow;
+  }
 
   /** A progress note, or undefined if starts are fast. */
   get note(): string | undefined {
     const runningMs = this.#running > 0 ? performance.now() - this.#busySince : 0;
     if (!this.#areSlow && runningMs < reportEveryMs / 2) return undefined;
-    this.#planned ??= this.countPlanned();
+    this.#planned ??= this.#countPlanned();
     const duration = this.#areSlow
       ? `takes ${formatSeconds(this.#totalMs / this.#count)}`
       : `has run for ${formatSeconds(runningMs)}`;
@@ -75,13 +77,13 @@ export class StartTimes {
       this.#busySince = now;
       this.#running -= 1;
       if (this.#running === 0) realTimers.clearTimeout(this.#timer);
-      if (this.#areSlow) this.onSlow();
+      if (this.#areSlow) this.#onSlow();
     };
   }
 
   #reportLater(): void {
     const report = (): void => {
-      this.onSlow();
+      this.#onSlow();
       this.#reportLater();
     };
     this.#timer = realTimers.setTimeout(report, reportEveryMs).unref();

@@ -17,16 +17,19 @@ const { compare } = new Intl.Collator('en', { numeric: true });
 export class FieldHistory {
   /** For each run and each moment in it, the values with a digit, by field. */
   readonly #runs: ReadonlyMap<string, readonly string[]>[][] = [];
+  readonly #likeness: Likeness;
 
-  constructor(private readonly likeness: Likeness) {}
+  constructor(likeness: Likeness) {
+    this.#likeness = likeness;
+  }
 
   /** Each moment has its data by place. Every run must be added before the first question. */
   addRun(moments: readonly ReadonlyMap<string, Data>[]): void {
-    this.#runs.push(moments.map((moment) => this.valuesIn(moment)));
+    this.#runs.push(moments.map((moment) => this.#valuesIn(moment)));
   }
 
   readonly fieldOf: (name: string) => string = cached((name) =>
-    name.replaceAll(/[^.[\]]+/g, (key) => (this.likeness.isArgument(key) ? '*' : key)),
+    name.replaceAll(/[^.[\]]+/g, (key) => (this.#likeness.isArgument(key) ? '*' : key)),
   );
 
   /**
@@ -42,7 +45,7 @@ export class FieldHistory {
       const ours = this.#courseOf(a).map((run) => new Set(run.flat()));
       const theirs = this.#courseOf(b).map((run) => new Set(run.flat()));
       const areDisjoint = ours.every((run, i) => [...run].every((id) => !theirs[i]!.has(id)));
-      return areDisjoint && this.reaches(a, b) && this.reaches(b, a);
+      return areDisjoint && this.#reaches(a, b) && this.#reaches(b, a);
     }),
   );
 
@@ -88,13 +91,13 @@ export class FieldHistory {
   );
 
   /** Whether the highest value of `a` is at least the lowest of `b`. */
-  private reaches(a: string, b: string): boolean {
+  #reaches(a: string, b: string): boolean {
     const highest = this.#courseOf(a).flat(2).sort(compare).at(-1);
     const lowest = this.#courseOf(b).flat(2).sort(compare).at(0);
     return highest !== undefined && lowest !== undefined && compare(highest, lowest) >= 0;
   }
 
-  private valuesIn(moment: ReadonlyMap<string, Data>): Map<string, string[]> {
+  #valuesIn(moment: ReadonlyMap<string, Data>): Map<string, string[]> {
     const valuesByField = new Map<string, string[]>();
     for (const { place, value } of [...moment].flatMap((each) => occurrencesIn(...each))) {
       if (!/\d/.test(String(value))) continue;

@@ -90,29 +90,31 @@ const looksRandom = (data: Data): boolean =>
 
 export class Likeness {
   /** The places that hold random values, as repeated runs have shown: long texts, or anything. */
-  private readonly randomPlaces = new Map<string, 'tokens' | 'any'>();
+  readonly #randomPlaces = new Map<string, 'tokens' | 'any'>();
   /** By place, the values that did not depend on the seed: in any data, and in the initial state. */
-  private readonly constants = new Set<string>();
-  private readonly initialValues = new Set<string>();
+  readonly #constants = new Set<string>();
+  readonly #initialValues = new Set<string>();
 
   /** The names of the arrays whose order a query leaves open, or two sequential runs gave differently. */
-  private readonly shuffledPlaces = new Set<string>();
+  readonly #shuffledPlaces = new Set<string>();
   /** The names of the places at which one result or state of a sequential run repeats a value. */
-  private readonly repeatingPlaces = new Set<string>();
+  readonly #repeatingPlaces = new Set<string>();
   /** By the name of a place: whether each value that a call put there was one of its arguments. */
-  private readonly holdsArguments = new Map<string, boolean>();
-  private readonly argumentNumbers: ReadonlySet<string>;
+  readonly #holdsArguments = new Map<string, boolean>();
+  readonly #argumentNumbers: ReadonlySet<string>;
+  readonly #argumentText: string;
 
   /** `argumentText` holds the arguments of all calls. A UUID among them is not generated. */
-  constructor(private readonly argumentText: string) {
-    this.argumentNumbers = new Set(argumentText.match(/\d+/g));
+  constructor(argumentText: string) {
+    this.#argumentText = argumentText;
+    this.#argumentNumbers = new Set(argumentText.match(/\d+/g));
   }
 
   /** Returns undefined unless the data differ only in generated values and in the order of lists. */
   compare(place: string, a: DataSample, b: DataSample): Difference[] | undefined {
     if (a.data === b.data) return [];
     if (a.isId === true && b.isId === true) return [{ place, kind: 'value' }];
-    return this.match(place, a.data, b.data, a, b);
+    return this.#match(place, a.data, b.data, a, b);
   }
 
   /** Equal for data that differ only in timestamps and random values. */
@@ -122,7 +124,7 @@ export class Likeness {
       values.map((value) => (value !== null && this.isRandom(at, String(value)) ? '*' : value)),
     ]);
     return JSON.stringify(leaves).replaceAll(generated, (text) =>
-      this.argumentText.includes(text) ? text : '*',
+      this.#argumentText.includes(text) ? text : '*',
     );
   }
 
@@ -135,15 +137,15 @@ export class Likeness {
     for (const [at, leaves] of leavesOf(place, a.data)) {
       const other = others.get(at) ?? [];
       if (other.length !== leaves.length) continue;
-      const differing = leaves.filter((x) => !other.some((y) => this.match(at, x, y, a, b)));
+      const differing = leaves.filter((x) => !other.some((y) => this.#match(at, x, y, a, b)));
       if (differing.length === 0 || !(hasOtherSeed || differing.some(looksRandom))) continue;
       // A value that two seeds have both given is one of a few, such as the name of a shard.
       const isOneOfFew = [...differing, ...other.filter((y) => !leaves.includes(y))].some((x) =>
-        this.constants.has(valueAt(at, String(x))),
+        this.#constants.has(valueAt(at, String(x))),
       );
       const areTokens = !isOneOfFew && differing.some(looksRandom);
-      if (this.randomPlaces.get(at) !== 'any')
-        this.randomPlaces.set(at, areTokens ? 'tokens' : 'any');
+      if (this.#randomPlaces.get(at) !== 'any')
+        this.#randomPlaces.set(at, areTokens ? 'tokens' : 'any');
     }
   }
 
@@ -153,8 +155,8 @@ export class Likeness {
     for (const [at, leaves] of leavesOf(place, a.data)) {
       const other = new Set(others.get(at));
       for (const value of leaves.filter((x) => other.has(x))) {
-        this.constants.add(valueAt(at, String(value)));
-        if (isInitial) this.initialValues.add(valueAt(at, String(value)));
+        this.#constants.add(valueAt(at, String(value)));
+        if (isInitial) this.#initialValues.add(valueAt(at, String(value)));
       }
     }
   }
@@ -162,12 +164,12 @@ export class Likeness {
   /** Learns from two runs of the same calls which arrays have no fixed order, and which values repeat. */
   learnStructure(place: string, a: DataSample, differences: readonly Difference[] = []): void {
     for (const each of differences)
-      if (each.kind === 'order') this.shuffledPlaces.add(placeName(each.place));
+      if (each.kind === 'order') this.#shuffledPlaces.add(placeName(each.place));
     const seen = new Set<string>();
     for (const each of occurrencesIn(place, a.data)) {
       const name = placeName(each.place);
       const key = valueAt(name, String(each.value));
-      if (each.value !== null && seen.has(key)) this.repeatingPlaces.add(name);
+      if (each.value !== null && seen.has(key)) this.#repeatingPlaces.add(name);
       seen.add(key);
     }
   }
@@ -180,24 +182,24 @@ export class Likeness {
     for (const each of occurrencesIn(place, after)) {
       if (each.value === null || known.has(keyOf(each))) continue;
       const name = placeName(each.place);
-      if (this.holdsArguments.get(name) !== false)
-        this.holdsArguments.set(name, given.has(String(each.value)));
+      if (this.#holdsArguments.get(name) !== false)
+        this.#holdsArguments.set(name, given.has(String(each.value)));
     }
   }
 
   /** Whether the order of the array with this name is known to be arbitrary. */
   isShuffled(name: string): boolean {
-    return this.shuffledPlaces.has(name);
+    return this.#shuffledPlaces.has(name);
   }
 
   /** Whether sequential runs have equal values at the place with this name. */
   isRepeating(name: string): boolean {
-    return this.repeatingPlaces.has(name);
+    return this.#repeatingPlaces.has(name);
   }
 
   /** Whether sequential runs have put only their arguments at the place with this name. */
   holdsOnlyArguments(name: string): boolean {
-    return this.holdsArguments.get(name) === true;
+    return this.#holdsArguments.get(name) === true;
   }
 
   /** Whether the numbers at the place with this name could be renamed as ids. */
@@ -206,44 +208,38 @@ export class Likeness {
   }
 
   isArgument(text: string): boolean {
-    return this.argumentText.includes(JSON.stringify(text));
+    return this.#argumentText.includes(JSON.stringify(text));
   }
 
   randomnessAt(place: string): 'tokens' | 'any' | undefined {
-    return this.randomPlaces.get(place);
+    return this.#randomPlaces.get(place);
   }
 
   /** A call that returns a token or "sold out" has only one random result. */
   isRandom(place: string, text: string): boolean {
-    const kind = this.randomPlaces.get(place);
+    const kind = this.#randomPlaces.get(place);
     if (kind !== 'tokens') return kind === 'any';
     // A token whose length varies may be shorter than those that were seen.
-    return text.length >= tokenLengthMin / 2 && !this.constants.has(valueAt(place, text));
+    return text.length >= tokenLengthMin / 2 && !this.#constants.has(valueAt(place, text));
   }
 
-  private match(
-    place: string,
-    x: Data,
-    y: Data,
-    a: DataSample,
-    b: DataSample,
-  ): Difference[] | undefined {
+  #match(place: string, x: Data, y: Data, a: DataSample, b: DataSample): Difference[] | undefined {
     if (x === y) return [];
     if (x === null || y === null || typeof x !== typeof y) return undefined;
     if (typeof x !== 'object' && typeof y !== 'object')
-      return this.matchLeaves(place, String(x), String(y), a, b);
+      return this.#matchLeaves(place, String(x), String(y), a, b);
     if (typeof x !== 'object' || typeof y !== 'object') return undefined;
     if (isList(x) || isList(y))
-      return isList(x) && isList(y) ? this.matchLists(place, x, y, a, b) : undefined;
+      return isList(x) && isList(y) ? this.#matchLists(place, x, y, a, b) : undefined;
     const [keys, otherKeys] = [Object.keys(x), Object.keys(y)];
     if (keys.length !== otherKeys.length) return undefined;
     if (keys.join() !== otherKeys.join())
-      return this.matchLists(place, entriesOf(x), entriesOf(y), a, b);
-    return all(keys, (key) => this.match(`${place}.${key}`, x[key]!, y[key]!, a, b));
+      return this.#matchLists(place, entriesOf(x), entriesOf(y), a, b);
+    return all(keys, (key) => this.#match(`${place}.${key}`, x[key]!, y[key]!, a, b));
   }
 
   /** Rows and messages may be in another order. Numbers may be a tuple, and keep theirs. */
-  private matchLists(
+  #matchLists(
     listPlace: string,
     xs: readonly Data[],
     ys: readonly Data[],
@@ -253,15 +249,15 @@ export class Likeness {
     if (xs.length !== ys.length) return undefined;
     const place = `${listPlace}[]`;
     if (xs.length > 1 && a.unorderedCounts?.includes(xs.length))
-      this.shuffledPlaces.add(placeName(listPlace));
-    const inOrder = all([...xs.keys()], (i) => this.match(place, xs[i]!, ys[i]!, a, b));
+      this.#shuffledPlaces.add(placeName(listPlace));
+    const inOrder = all([...xs.keys()], (i) => this.#match(place, xs[i]!, ys[i]!, a, b));
     const isTuple = xs.every((x) => typeof x !== 'object' && !/[a-z]/i.test(String(Object(x))));
     const order: Difference = { place: listPlace, kind: 'order' };
-    if (inOrder?.length && this.hasIdsOutOfOrder(listPlace, xs, ys)) return [...inOrder, order];
+    if (inOrder?.length && this.#hasIdsOutOfOrder(listPlace, xs, ys)) return [...inOrder, order];
     if (inOrder !== undefined || isTuple || typeof xs[0] === 'boolean') return inOrder;
     const unmatched = [...ys];
     const tolerated = all(xs, (x) => {
-      const matches = unmatched.map((y) => this.match(place, x, y, a, b));
+      const matches = unmatched.map((y) => this.#match(place, x, y, a, b));
       const fewest = Math.min(...matches.map((places) => places?.length ?? Infinity));
       const at = matches.findIndex((places) => places?.length === fewest);
       if (at >= 0) unmatched.splice(at, 1);
@@ -271,20 +267,20 @@ export class Likeness {
   }
 
   /** Whether the numbers of some field rise or fall along the sequential array `ys`, but not along `xs`. */
-  private hasIdsOutOfOrder(place: string, xs: readonly Data[], ys: readonly Data[]): boolean {
+  #hasIdsOutOfOrder(place: string, xs: readonly Data[], ys: readonly Data[]): boolean {
     if (isCollection(xs)) return false;
     const ours = leavesOf(place, xs);
     return [...leavesOf(place, ys)].some(([at, theirs]) => {
       const direction = theirs.length === ys.length ? directionOf(theirs) : 0;
       return (
         direction !== 0 &&
-        !this.randomPlaces.has(at) &&
+        !this.#randomPlaces.has(at) &&
         directionOf(ours.get(at) ?? []) !== direction
       );
     });
   }
 
-  private matchLeaves(
+  #matchLeaves(
     place: string,
     x: string,
     y: string,
@@ -293,7 +289,7 @@ export class Likeness {
   ): Difference[] | undefined {
     const renamed: Difference[] = [{ place, kind: 'value' }];
     if (this.isRandom(place, x) && this.isRandom(place, y)) return renamed;
-    const isSeeded = [x, y].some((text) => this.initialValues.has(valueAt(place, text)));
+    const isSeeded = [x, y].some((text) => this.#initialValues.has(valueAt(place, text)));
     const [xs, ys] = [x.split(token), y.split(token)];
     const isText = xs.length > 3 || xs[0] !== '' || xs[2] !== '';
     const isId = (text: string, part: string, { run: { ids } }: DataSample): boolean =>
@@ -301,11 +297,11 @@ export class Likeness {
       ((isText || idPlace.test(place)) && (ids.has(part) || ids.has(part.replace(/^0+/, ''))));
     const matchTokens = (p: string, q: string): Difference[] | undefined => {
       if (isUuid(p) && isUuid(q))
-        return isSeeded || [p, q].some((id) => this.argumentText.includes(id))
+        return isSeeded || [p, q].some((id) => this.#argumentText.includes(id))
           ? undefined
           : renamed;
       const areIds = place.endsWith('.id') && !isText && /^\d+$/.test(p + q);
-      const areGiven = [p, q].every((id) => this.argumentNumbers.has(id));
+      const areGiven = [p, q].every((id) => this.#argumentNumbers.has(id));
       if (areGiven && this.holdsOnlyArguments(placeName(place))) return undefined;
       if (areIds || (isId(x, p, a) && isId(y, q, b)))
         return isSeeded && areIds ? undefined : renamed;

@@ -47,37 +47,44 @@ const attemptsMax = 300;
 export class MatchingRunSearch {
   /** The orders that did not match. */
   readonly attempts: Attempt[] = [];
+  readonly #context: OrderContext;
+  readonly #transcript: Transcript;
+  readonly #segments: readonly Segment[];
 
   constructor(
-    private readonly context: OrderContext,
-    private readonly transcript: Transcript,
-    private readonly segments: readonly Segment[] = transcript.segments,
-  ) {}
+    context: OrderContext,
+    transcript: Transcript,
+    segments: readonly Segment[] = transcript.segments,
+  ) {
+    this.#context = context;
+    this.#transcript = transcript;
+    this.#segments = segments;
+  }
 
   get isExhausted(): boolean {
     return this.attempts.length >= attemptsMax;
   }
 
   async find(from: SequenceNode, earlier: readonly Order[] = []): Promise<Match | undefined> {
-    const segment = this.segments[earlier.length];
+    const segment = this.#segments[earlier.length];
     if (segment === undefined) return { orders: earlier, tolerated: [], doubts: [] };
-    const orders = this.ordersOf(segment).map((calls): Order => {
+    const orders = this.#ordersOf(segment).map((calls): Order => {
       return { segment, from, calls, to: nodeAfter(from, segment, calls) };
     });
     const isKnown = ({ to }: Order): number => Number(to.reply !== undefined);
     for (const order of orders.sort((a, b) => isKnown(b) - isKnown(a))) {
       if (this.isExhausted) return undefined;
-      const last = await this.learn(order, this.segments.slice(earlier.length + 1));
-      const replies = order.calls.map((call, i) => this.compareReply(order, call, i));
+      const last = await this.#learn(order, this.#segments.slice(earlier.length + 1));
+      const replies = order.calls.map((call, i) => this.#compareReply(order, call, i));
       const areRepliesAlike = !replies.includes(undefined);
-      const review = areRepliesAlike ? this.review([...earlier, order]) : undefined;
+      const review = areRepliesAlike ? this.#review([...earlier, order]) : undefined;
       const rest = review && (await this.find(order.to, [...earlier, order]));
       if (rest) {
         const tolerated = [...review.tolerated, ...rest.tolerated];
         return { orders: rest.orders, tolerated, doubts: [...review.doubts, ...rest.doubts] };
       }
       if (review !== undefined) continue;
-      const areRepliesWrong = areRepliesAlike && !this.review([...earlier, order], false);
+      const areRepliesWrong = areRepliesAlike && !this.#review([...earlier, order], false);
       const differing = order.calls.filter((_, i) =>
         areRepliesWrong ? replies[i]!.length > 0 : replies[i] === undefined,
       );
@@ -87,7 +94,7 @@ export class MatchingRunSearch {
   }
 
   /** The calls of `later` segments are appended, so that one run usually serves them all. */
-  private async learn({ segment, to }: Order, later: readonly Segment[]): Promise<SequenceNode> {
+  async #learn({ segment, to }: Order, later: readonly Segment[]): Promise<SequenceNode> {
     const observed = segment.state ? [to] : [];
     if (to.reply !== undefined && observed.every(({ state }) => state)) return to;
     let last = to;
@@ -95,54 +102,54 @@ export class MatchingRunSearch {
       last = nodeAfter(last, each, [...each.calls, ...each.retries]);
       if (each.state) observed.push(last);
     }
-    await this.context.runs.learn(last, observed);
+    await this.#context.runs.learn(last, observed);
     return last;
   }
 
   /** The orders of every subset of the calls that may have taken effect, the largest first. */
-  private ordersOf(segment: Segment): Order['calls'][] {
+  #ordersOf(segment: Segment): Order['calls'][] {
     const { retries } = segment;
     let subsets = [[...segment.calls, ...retries]];
-    for (const call of subsets[0]!.filter((each) => this.mayBeOmitted(segment, each)))
+    for (const call of subsets[0]!.filter((each) => this.#mayBeOmitted(segment, each)))
       subsets = [...subsets, ...subsets.map((calls) => calls.filter((each) => each !== call))];
     return subsets.flatMap((calls) => [...permutations(calls)]);
   }
 
   /** A call that a fault interrupted, or that gave up as expected, may have had no effect. */
-  private mayBeOmitted({ calls, incomplete }: Segment, call: ScheduledCall): boolean {
-    if (this.context.policy.mayBeStale(call)) return true;
+  #mayBeOmitted({ calls, incomplete }: Segment, call: ScheduledCall): boolean {
+    if (this.#context.policy.mayBeStale(call)) return true;
     const isContended = calls.length > 1 || call.storeChoices.length > 0 || call.episode.hasFault;
-    return incomplete.includes(call) || (isContended && this.context.policy.isExpected(call));
+    return incomplete.includes(call) || (isContended && this.#context.policy.isExpected(call));
   }
 
   /** Compares the replies of these orders together, and with them the latest state that was read. */
-  private review(orders: readonly Order[], includesState = true): Review | undefined {
-    const { likeness, admitsDoubts } = this.context;
-    const pairs = orders.flatMap((order) => this.valuePairsOf(order));
+  #review(orders: readonly Order[], includesState = true): Review | undefined {
+    const { likeness, admitsDoubts } = this.#context;
+    const pairs = orders.flatMap((order) => this.#valuePairsOf(order));
     const observed = orders.findLast(({ segment }) => segment.state !== undefined);
     if (includesState && observed) pairs.push(['', observed.segment.state!, observed.to.state!]);
     const differences = all(pairs, (pair) => likeness.compare(...pair));
-    const review = differences && reviewDifferences(this.context, pairs, differences);
+    const review = differences && reviewDifferences(this.#context, pairs, differences);
     return admitsDoubts === true || review?.doubts.length === 0 ? review : undefined;
   }
 
   /** The replies that `compareReply` has compared by their values, with those of the order. */
-  private valuePairsOf({ segment, from, to, calls }: Order): Pair[] {
-    const { policy, ignoresValues } = this.context;
+  #valuePairsOf({ segment, from, to, calls }: Order): Pair[] {
+    const { policy, ignoresValues } = this.#context;
     if (ignoresValues === true) return [];
     const nodes = to.lineage.slice(from.labels.length + 1);
     return calls.flatMap((call, i): Pair[] =>
       segment.incomplete.includes(call) || segment.retries.includes(call) || policy.mayBeStale(call)
         ? []
-        : [[policy.actionOf(call.label), this.transcript.replyOf(call)!, nodes[i]!.reply!]],
+        : [[policy.actionOf(call.label), this.#transcript.replyOf(call)!, nodes[i]!.reply!]],
     );
   }
 
-  private compareReply(order: Order, call: ScheduledCall, index: number): Difference[] | undefined {
-    const { likeness, policy, ignoresValues } = this.context;
+  #compareReply(order: Order, call: ScheduledCall, index: number): Difference[] | undefined {
+    const { likeness, policy, ignoresValues } = this.#context;
     const { segment, from, to } = order;
     if (segment.incomplete.includes(call) || policy.mayBeStale(call)) return [];
-    const reply = this.transcript.replyOf(call)!;
+    const reply = this.#transcript.replyOf(call)!;
     const expected = to.lineage[from.labels.length + index + 1]!.reply!;
     // A retry that finds part of its work done may answer as the first call or as the second.
     if (segment.retries.includes(call) && !reply.threw) return [];

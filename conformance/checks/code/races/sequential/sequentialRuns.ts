@@ -15,7 +15,7 @@ export class SequenceNode {
   /** It has been run again, with its own seed and with another. */
   isConfirmed = false;
   step: RaceStep | undefined;
-  private readonly children = new Map<string, SequenceNode>();
+  readonly #children = new Map<string, SequenceNode>();
 
   constructor(
     readonly seed: number,
@@ -31,9 +31,9 @@ export class SequenceNode {
 
   child(label: number, startMs?: number): SequenceNode {
     const key = `${label} ${startMs}`;
-    if (!this.children.has(key))
-      this.children.set(key, new SequenceNode(this.seed, this, [...this.labels, label], startMs));
-    return this.children.get(key)!;
+    if (!this.#children.has(key))
+      this.#children.set(key, new SequenceNode(this.seed, this, [...this.labels, label], startMs));
+    return this.#children.get(key)!;
   }
 
   /** The nodes from the root to this one. */
@@ -52,49 +52,56 @@ export type RunSequence = (
 
 export class SequentialRuns {
   count = 0;
-  private readonly roots = new Map<string, SequenceNode>();
+  readonly #roots = new Map<string, SequenceNode>();
+  readonly #runSequence: RunSequence;
+  readonly #likeness: Likeness;
+  readonly #textOf: (label: number) => string;
+  readonly #placeOf: (label: number) => string;
+  /** Runs on different clocks have separate trees. */
+  readonly #timesRequests: () => boolean;
 
   constructor(
-    private readonly runSequence: RunSequence,
-    private readonly likeness: Likeness,
-    private readonly textOf: (label: number) => string,
-    private readonly placeOf: (label: number) => string,
-    /** Runs on different clocks have separate trees. */
-    private readonly timesRequests: () => boolean,
-  ) {}
+    runSequence: RunSequence,
+    likeness: Likeness,
+    textOf: (label: number) => string,
+    placeOf: (label: number) => string,
+    timesRequests: () => boolean,
+  ) {
+    this.#runSequence = runSequence;
+    this.#likeness = likeness;
+    this.#textOf = textOf;
+    this.#placeOf = placeOf;
+    this.#timesRequests = timesRequests;
+  }
 
   root(seed: number): SequenceNode {
-    const key = `${seed} ${this.timesRequests()}`;
-    if (!this.roots.has(key)) this.roots.set(key, new SequenceNode(seed));
-    return this.roots.get(key)!;
+    const key = `${seed} ${this.#timesRequests()}`;
+    if (!this.#roots.has(key)) this.#roots.set(key, new SequenceNode(seed));
+    return this.#roots.get(key)!;
   }
 
   /** Makes the replies up to `last` known, and the states of the `observed` nodes on the way. */
   async learn(last: SequenceNode, observed: readonly SequenceNode[] = []): Promise<void> {
     const missing = observed.filter(({ state }) => state === undefined);
     const hasReplies = last.parent === undefined || last.reply !== undefined;
-    if (!hasReplies || missing.length > 0) await this.run(last, missing, last.seed);
+    if (!hasReplies || missing.length > 0) await this.#run(last, missing, last.seed);
   }
 
   /** Repeats a known run, to tell generated values from results, and to check that it repeats. */
   async confirm(last: SequenceNode): Promise<void> {
     if (last.isConfirmed) return;
     const observed = last.lineage.filter(({ state }) => state !== undefined);
-    await this.run(last, observed, last.seed);
-    await this.run(last, observed, last.seed ^ 1);
+    await this.#run(last, observed, last.seed);
+    await this.#run(last, observed, last.seed ^ 1);
     last.isConfirmed = true;
   }
 
-  private async run(
-    last: SequenceNode,
-    observed: readonly SequenceNode[],
-    seed: number,
-  ): Promise<void> {
+  async #run(last: SequenceNode, observed: readonly SequenceNode[], seed: number): Promise<void> {
     const lengths = new Set(observed.map(({ labels }) => labels.length));
     const startTimesMs = new Map<number, number>();
     for (const { labels, startMs } of last.lineage)
       if (startMs !== undefined) startTimesMs.set(labels.length - 1, startMs);
-    const transcript = await this.runSequence(last.labels, seed, lengths, startTimesMs);
+    const transcript = await this.#runSequence(last.labels, seed, lengths, startTimesMs);
     const hasOtherSeed = seed !== last.seed;
     this.count += 1;
     for (const [i, node] of last.lineage.entries()) {
@@ -103,16 +110,16 @@ export class SequentialRuns {
       const state = i === 0 ? transcript.initial : segment!.state;
       const differs = <T extends Reply | StoredState>(place: string, a?: T, b?: T): boolean => {
         if (a === undefined || b === undefined) return false;
-        if (hasOtherSeed) this.likeness.learnConstants(place, a, b, i === 0);
-        let differences = this.likeness.compare(place, a, b);
+        if (hasOtherSeed) this.#likeness.learnConstants(place, a, b, i === 0);
+        let differences = this.#likeness.compare(place, a, b);
         if (differences === undefined) {
-          this.likeness.learn(place, a, b, hasOtherSeed);
-          differences = this.likeness.compare(place, a, b);
+          this.#likeness.learn(place, a, b, hasOtherSeed);
+          differences = this.#likeness.compare(place, a, b);
         }
-        this.likeness.learnStructure(place, a, differences);
+        this.#likeness.learnStructure(place, a, differences);
         return !hasOtherSeed && differences === undefined;
       };
-      if (reply && differs(this.placeOf(node.labels.at(-1)!), node.reply, reply))
+      if (reply && differs(this.#placeOf(node.labels.at(-1)!), node.reply, reply))
         throw this.notRepeated(node, `the last call ${replyText(node.reply!)}`, replyText(reply));
       if (differs('', node.state, state))
         throw this.notRepeated(
@@ -127,7 +134,7 @@ export class SequentialRuns {
   }
 
   notRepeated({ labels }: SequenceNode, first: string, second: string): UsageError {
-    const calls = ['start', ...labels.map((label) => this.textOf(label))].join(', ');
+    const calls = ['start', ...labels.map((label) => this.#textOf(label))].join(', ');
     return new UsageError(
       'not-repeatable',
       `the code's sequential runs do not repeat: after ${calls}, ${first} in one run, and ${second} in another`,

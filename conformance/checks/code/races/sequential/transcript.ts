@@ -52,8 +52,8 @@ export class Transcript implements Provenance {
   readonly segments: Segment[] = [];
   readonly late: (LateCall & { readonly segment: Segment })[] = [];
   initial: StoredState | undefined;
-  private readonly replies = new Map<ScheduledCall, Reply>();
-  private readonly createdAt = performance.now();
+  readonly #replies = new Map<ScheduledCall, Reply>();
+  readonly #createdAt = performance.now();
 
   constructor(
     readonly virtualStartMs: number,
@@ -66,16 +66,16 @@ export class Transcript implements Provenance {
 
   /** Undefined if the call crashed. */
   replyOf(call: ScheduledCall): Reply | undefined {
-    return this.replies.get(call);
+    return this.#replies.get(call);
   }
 
   /** Describing requests is slow, and only the runs that teach dependencies need it. */
   add(segment: Segment, events: readonly RunEvent[], describesRequests: boolean): void {
     this.segments.push(segment);
     for (const call of [...segment.calls, ...segment.retries])
-      this.addReply(call, this, events, describesRequests);
+      this.#addReply(call, this, events, describesRequests);
     const sleptMs = this.calls.reduce((sum, call) => sum + call.sleptMs, 0);
-    this.slackMs = performance.now() - this.createdAt + sleptMs + this.requestsMs;
+    this.slackMs = performance.now() - this.#createdAt + sleptMs + this.requestsMs;
   }
 
   addLate(late: LateCall, state: StoredState, events: readonly RunEvent[]): void {
@@ -85,10 +85,10 @@ export class Transcript implements Provenance {
     const run = { startedAtMs, virtualStartMs, ids, slackMs: this.slackMs + atMs - call.beganAtMs };
     const calls = { calls: [call], incomplete: [], retries: [] };
     this.late.push({ ...late, segment: { ...calls, state: { ...state, run }, startMs: atMs } });
-    this.addReply(call, run, events, false);
+    this.#addReply(call, run, events, false);
   }
 
-  private addReply(
+  #addReply(
     call: ScheduledCall,
     run: Provenance,
     events: readonly RunEvent[],
@@ -102,7 +102,7 @@ export class Transcript implements Provenance {
     if (call.result === undefined || call.fault === 'crash') return;
     const threw = 'error' in call.result;
     const data = replyDataOf(call);
-    this.replies.set(call, {
+    this.#replies.set(call, {
       run,
       data,
       threw,

@@ -143,9 +143,12 @@ const staleScoreTolerance = 0.9;
 class Frontier<T extends Scored> {
   /** A binary max-heap. */
   #heap: T[] = [];
+  readonly #rescore: (entry: T) => number;
 
   /** `rescore` returns an entry's current score, or 0 to drop it. */
-  constructor(private readonly rescore: (entry: T) => number) {}
+  constructor(rescore: (entry: T) => number) {
+    this.#rescore = rescore;
+  }
 
   add(entry: T): void {
     // When the queue is full, keep its better half. A sorted array is a heap too.
@@ -161,7 +164,7 @@ class Frontier<T extends Scored> {
   /** The best entry, if its score is above `min`. */
   peek(min = 0): T | undefined {
     for (let top = this.#heap[0]; top !== undefined && top.score > min; top = this.#heap[0]) {
-      const score = this.rescore(top);
+      const score = this.#rescore(top);
       if (score >= staleScoreTolerance * top.score) return top;
       this.#removeTop();
       top.score = score;

@@ -242,33 +242,44 @@ class Walk {
   readonly #ignored: Uint8Array;
   /** The states that the code may be in, by node. There is only one unless variables are hidden. */
   #possibleStates = new Map<number, Successors>();
+  readonly #walker: Walker;
+  readonly #driver: Driver;
+  readonly #execution: Execution;
+  #script: Request[];
+  readonly #isRepetition: boolean;
 
   /**
    * `script` comes from the earlier walk that this one resumes or repeats. A repetition ends with
    * its script.
    */
   constructor(
-    private readonly walker: Walker,
-    private readonly driver: Driver,
-    private readonly execution: Execution,
-    private script: Request[],
-    private readonly isRepetition: boolean,
+    walker: Walker,
+    driver: Driver,
+    execution: Execution,
+    script: Request[],
+    isRepetition: boolean,
   ) {
+    this.#walker = walker;
+    this.#driver = driver;
+    this.#execution = execution;
+    this.#script = script;
+    this.#isRepetition = isRepetition;
     this.#graph = driver.graph as GrowingGraph;
     this.#ignored = ignoredLabels(driver.graph, driver.binding.ignored);
   }
 
   async run(start: number): Promise<ModelViolation | undefined> {
-    const { walker, execution } = this;
+    const walker = this.#walker;
+    const execution = this.#execution;
     // Pure code can continue from a saved state. Stateful code cannot be copied, so it must repeat
     // the script.
-    const skipsScript = execution.continueWith !== undefined && this.script.length > 0;
+    const skipsScript = execution.continueWith !== undefined && this.#script.length > 0;
     let violation = skipsScript ? this.#skipScript(start) : await this.#enterInitialStates();
     while (violation === undefined && this.#isWithinBounds()) {
       // `offers`: also call the disabled actions, to check that the code refuses them.
       const offers =
-        this.driver.offers &&
-        (this.script.length === 0 || this.script[0]!.followsRefusals === true);
+        this.#driver.offers &&
+        (this.#script.length === 0 || this.#script[0]!.followsRefusals === true);
       if (offers) {
         // An adapter receives all of these calls in one batch.
         execution.announce?.(execution.nodes, { offers, edge: -1 });
@@ -284,7 +295,8 @@ class Walk {
   }
 
   async #enterInitialStates(): Promise<ModelViolation | undefined> {
-    const [graph, { execution }] = [this.#graph, this];
+    const graph = this.#graph;
+    const execution = this.#execution;
     await execution.checkInitial();
     execution.checkRequestedStart?.();
     return this.#enter(
@@ -299,14 +311,14 @@ class Walk {
   #skipScript(start: number): ModelViolation | undefined {
     const edges = this.#graph.addPath(
       start,
-      this.script.splice(0).map(({ step }) => step),
+      this.#script.splice(0).map(({ step }) => step),
     );
     for (const edge of edges) this.#continueWith(edge);
     return this.#enterTargetsOf(edges.slice(-1));
   }
 
   #continueWith(edge: number): void {
-    this.execution.continueWith!({ ...this.#graph.stepOf(edge).taken!.branch!, edge });
+    this.#execution.continueWith!({ ...this.#graph.stepOf(edge).taken!.branch!, edge });
   }
 
   /**
@@ -314,8 +326,8 @@ class Walk {
    * one of them.
    */
   #recordBranches(): void {
-    const { walker } = this;
-    for (const { edge, ...branch } of this.execution.branches?.() ?? []) {
+    const walker = this.#walker;
+    for (const { edge, ...branch } of this.#execution.branches?.() ?? []) {
       const step = this.#graph.stepOf(edge);
       if (step.taken === undefined) walker.recordStep(step);
       // Several code states may match the same model state, so choose at random which of them to
@@ -334,7 +346,7 @@ class Walk {
       if (edgesToSameState === undefined) groups.push([edge]);
       else edgesToSameState.push(edge);
     }
-    this.walker.steps += 1;
+    this.#walker.steps += 1;
     return this.#enter(
       groups.map((edgesToSameState) => [
         graph.stepOf(edgesToSameState[0]!),
@@ -351,11 +363,11 @@ class Walk {
     )
       return undefined;
     for (const [visit, enter] of states) {
-      const successors = this.walker.expand(visit);
+      const successors = this.#walker.expand(visit);
       if ('property' in successors) return successors;
       this.#possibleStates.set(enter(successors), successors);
     }
-    this.execution.nodes = [...this.#possibleStates.keys()];
+    this.#execution.nodes = [...this.#possibleStates.keys()];
     return undefined;
   }
 
@@ -369,17 +381,17 @@ class Walk {
   /** Takes one step. Returns the edges that match it, or undefined if the walk ends here. */
   async #step(followsRefusals: boolean): Promise<readonly number[] | undefined> {
     const { edgeLabel } = this.#graph;
-    const { detours } = this.walker.setting.options;
+    const { detours } = this.#walker.setting.options;
     const refusedLabels = new Set<number>();
     for (;;) {
-      const edges = edgesOf(this.driver, this.execution.nodes).filter(
+      const edges = edgesOf(this.#driver, this.#execution.nodes).filter(
         (edge) =>
           this.#ignored[edgeLabel[edge]!] !== 1 &&
           !refusedLabels.has(edgeLabel[edge]!) &&
-          !detours?.avoids(this.#graph, this.execution.nodes, edgeLabel[edge]!, true),
+          !detours?.avoids(this.#graph, this.#execution.nodes, edgeLabel[edge]!, true),
       );
       const scripted = this.#nextScripted(edges);
-      const edge = scripted?.edge ?? (this.isRepetition ? undefined : this.#chooseEdge(edges));
+      const edge = scripted?.edge ?? (this.#isRepetition ? undefined : this.#chooseEdge(edges));
       if (edge === undefined) return undefined;
       const step = this.#graph.stepOf(edge);
       const request = { step, followsRefusals: followsRefusals && refusedLabels.size === 0 };
@@ -397,7 +409,7 @@ class Walk {
     edges: readonly number[],
   ): { edge: number; chosen: ListedChoice | undefined } | undefined {
     const graph = this.#graph;
-    for (let request; (request = this.script.shift()) !== undefined;) {
+    for (let request; (request = this.#script.shift()) !== undefined;) {
       const { step, chosen } = request;
       const sameLabel = edges.filter((edge) => graph.stepOf(edge).label === step.label);
       const sameCall = sameLabel.filter((edge) => isSameCall(graph.stepOf(edge), step));
@@ -406,15 +418,15 @@ class Walk {
         sameCall[0] ??
         sameLabel[0];
       if (edge !== undefined) return { edge, chosen };
-      if (!this.isRepetition) this.script = [];
+      if (!this.#isRepetition) this.#script = [];
     }
     return undefined;
   }
 
   /** Lets the strategy choose among the steps that stay within the model's bounds. */
   #chooseEdge(edges: readonly number[]): number | undefined {
-    const { strategy, limits } = this.walker.setting;
-    const node = this.execution.nodes[0]!;
+    const { strategy, limits } = this.#walker.setting;
+    const node = this.#execution.nodes[0]!;
     const current = this.#graph.visitAt(node);
     const steps = edges.map((edge) => this.#graph.stepOf(edge));
     const availableSteps =
@@ -431,7 +443,7 @@ class Walk {
     request: Request,
     preferred?: ListedChoice,
   ): Promise<readonly number[] | undefined> {
-    const { walker, execution } = this;
+    const execution = this.#execution;
     if (execution.continueWith !== undefined) {
       this.#continueWith(edge);
       return [edge];
@@ -444,7 +456,7 @@ class Walk {
     const { edges } = step;
     const { chosen } = request;
     if (chosen !== undefined) for (const each of edges) this.#graph.stepOf(each).taken = { chosen };
-    walker.recordStep(this.#graph.stepOf(edges[0]!));
+    this.#walker.recordStep(this.#graph.stepOf(edges[0]!));
     return edges;
   }
 
@@ -461,7 +473,7 @@ class Walk {
     const sameValue = preferred && choices.findIndex((_, i) => textAt(i) === preferred.text);
     const rank = (index: number): number =>
       2 * Number(index === sameValue) + Number(index === preferred?.index);
-    const order = this.walker.setting.random.permutation(choices.length);
+    const order = this.#walker.setting.random.permutation(choices.length);
     for (const index of order.sort((a, b) => rank(b) - rank(a))) {
       request.chosen = { index, text: textAt(index) };
       yield index;

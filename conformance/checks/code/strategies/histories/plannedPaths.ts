@@ -29,12 +29,22 @@ export interface PlannedPath extends Path {
 const unrepeatedReason = 'a path had other events when the code took it from its start';
 
 export class HistoryPlan {
+  readonly #recording: StepRecording;
+  readonly #histories: CodeHistories;
+  readonly #survey: CallSurvey;
+  readonly #end: SearchEnd;
+
   private constructor(
-    private readonly recording: StepRecording,
-    private readonly histories: CodeHistories,
-    private readonly survey: CallSurvey,
-    private readonly end: SearchEnd,
-  ) {}
+    recording: StepRecording,
+    histories: CodeHistories,
+    survey: CallSurvey,
+    end: SearchEnd,
+  ) {
+    this.#recording = recording;
+    this.#histories = histories;
+    this.#survey = survey;
+    this.#end = end;
+  }
 
   static *search(recording: StepRecording, histories: CodeHistories): Coroutine<HistoryPlan> {
     const survey = yield* surveyCalls(recording.build());
@@ -43,9 +53,9 @@ export class HistoryPlan {
   }
 
   *paths(random: Random, stepsMax: number): Generator<PlannedPath> {
-    const { graph } = this.survey;
-    for (const path of pathsToCheck(this.survey, this.end, unseenPaths(graph, random, stepsMax)))
-      yield { ...this.recording.modelPath(graph, path), events: eventsAlong(graph, path) };
+    const { graph } = this.#survey;
+    for (const path of pathsToCheck(this.#survey, this.#end, unseenPaths(graph, random, stepsMax)))
+      yield { ...this.#recording.modelPath(graph, path), events: eventsAlong(graph, path) };
   }
 
   /**
@@ -63,7 +73,7 @@ export class HistoryPlan {
       choice: undefined,
       events,
     }));
-    const failure = this.histories.judge(
+    const failure = this.#histories.judge(
       new FailureLocator(graph, names, new Int32Array(0)),
       steps,
     );
@@ -73,13 +83,13 @@ export class HistoryPlan {
 
   /** Must be called after the code has taken a path without a failure. */
   confirm({ events }: PlannedPath): void {
-    if (!this.histories.ledger.hasAccepted(events)) this.recording.markInexact(unrepeatedReason);
+    if (!this.#histories.ledger.hasAccepted(events)) this.#recording.markInexact(unrepeatedReason);
   }
 
   /** What the search says about pure code that has passed on the paths. */
   get covered(): CoveredEnd {
-    const { end, recording } = this;
-    const reason = recording.inexactReason;
+    const end = this.#end;
+    const reason = this.#recording.inexactReason;
     if (reason === undefined && end.type !== 'suspect') return end;
     return { type: 'limit', reason: reason ?? unrepeatedReason };
   }

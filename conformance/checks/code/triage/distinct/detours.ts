@@ -16,39 +16,39 @@ const widths = ['nothing', 'disabled calls', 'all calls'] as const;
 export class Detours {
   /** The actions of which a call did not return. Each further one would cost its time limit. */
   readonly hungActions: Set<string> = new Set();
-  private readonly statesByCall = new Map<string, Set<string>>();
-  private readonly failedWhenDisabled = new Set<string>();
-  private readonly failedWhenEnabled = new Set<string>();
-  private walks = 0;
+  readonly #statesByCall = new Map<string, Set<string>>();
+  readonly #failedWhenDisabled = new Set<string>();
+  readonly #failedWhenEnabled = new Set<string>();
+  #walks = 0;
 
   /** Returns whether this is the first failure of that call in that state. */
   add(failure: ReplayFailure): boolean {
     const { kind, action, state } = failure;
     if (action === undefined || state === undefined) return false;
     if (kind === 'no-answer') this.hungActions.add(action);
-    (isDisabledCall(failure) ? this.failedWhenDisabled : this.failedWhenEnabled).add(action);
-    const states = this.statesByCall.get(failingCall(failure)) ?? new Set();
+    (isDisabledCall(failure) ? this.#failedWhenDisabled : this.#failedWhenEnabled).add(action);
+    const states = this.#statesByCall.get(failingCall(failure)) ?? new Set();
     const isNew = !states.has(JSON.stringify(state));
     states.add(JSON.stringify(state));
-    this.statesByCall.set(failingCall(failure), states);
+    this.#statesByCall.set(failingCall(failure), states);
     return isNew;
   }
 
   get isEmpty(): boolean {
-    return this.statesByCall.size === 0;
+    return this.#statesByCall.size === 0;
   }
 
   beginWalk(): void {
-    this.walks += 1;
+    this.#walks += 1;
   }
 
   avoids(graph: StateGraph, nodes: readonly number[], label: number, isEnabled: boolean): boolean {
     const { action } = graph.labels[label]!;
-    if (!(isEnabled ? this.failedWhenEnabled : this.failedWhenDisabled).has(action)) return false;
-    const width = widths[this.walks % widths.length];
+    if (!(isEnabled ? this.#failedWhenEnabled : this.#failedWhenDisabled).has(action)) return false;
+    const width = widths[this.#walks % widths.length];
     if (width === 'all calls' || (width === 'disabled calls' && !isEnabled)) return true;
     if (this.hungActions.has(action)) return true;
-    const states = this.statesByCall.get(labelText(graph, label));
+    const states = this.#statesByCall.get(labelText(graph, label));
     return nodes.some((node) => states?.has(JSON.stringify(stateText(graph, node))));
   }
 }

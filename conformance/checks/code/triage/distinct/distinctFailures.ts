@@ -21,24 +21,29 @@ export class DistinctFailures {
   total = 0;
   /** The failures that were not told apart, because a limit was reached. */
   unsorted = 0;
-  private readonly entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, Entry>();
+  readonly #falseGuardOf: (failure: ReplayFailure) => string;
+  readonly #onChange: () => void;
 
   /** `names` are the words in the model's constants and arguments. */
   constructor(
     readonly names: Set<string>,
-    private readonly falseGuardOf: (failure: ReplayFailure) => string,
-    private readonly onChange: () => void,
+    falseGuardOf: (failure: ReplayFailure) => string,
+    onChange: () => void,
     readonly waivers?: Waivers,
-  ) {}
+  ) {
+    this.#falseGuardOf = falseGuardOf;
+    this.#onChange = onChange;
+  }
 
   /** Whether there has been a failure that is no known bug. */
   get hasFailed(): boolean {
-    return this.entries.size > 0;
+    return this.#entries.size > 0;
   }
 
   get failures(): ReplayFailure[] {
     return withoutRepeats(
-      Array.from(this.entries.values(), ({ failure, symptoms, occurrences }) => ({
+      Array.from(this.#entries.values(), ({ failure, symptoms, occurrences }) => ({
         ...failure,
         symptoms,
         occurrences,
@@ -47,11 +52,11 @@ export class DistinctFailures {
   }
 
   get isFull(): boolean {
-    return this.entries.size >= distinctFailuresMax;
+    return this.#entries.size >= distinctFailuresMax;
   }
 
   symptomsOf(failure: ReplayFailure): readonly string[] {
-    return failure.symptoms ?? stepSymptoms(failure, this.names, this.falseGuardOf);
+    return failure.symptoms ?? stepSymptoms(failure, this.names, this.#falseGuardOf);
   }
 
   areAlike(a: ReplayFailure, b: ReplayFailure): boolean {
@@ -62,14 +67,14 @@ export class DistinctFailures {
 
   has(failure: ReplayFailure): boolean {
     if (this.waivers?.covers(failure) === true) return true;
-    return this.entries.has(this.symptomsOf(failure).join());
+    return this.#entries.has(this.symptomsOf(failure).join());
   }
 
   add(failure: ReplayFailure): void {
     this.total += 1;
     if (this.waivers?.excuse(failure) === true) return;
     const symptoms = this.symptomsOf(failure);
-    const known = this.entries.get(symptoms.join());
+    const known = this.#entries.get(symptoms.join());
     if (known !== undefined) {
       known.occurrences += 1;
       const isShorter = (failure.path?.length ?? 0) < (known.failure.path?.length ?? 0);
@@ -80,17 +85,17 @@ export class DistinctFailures {
       this.unsorted += 1;
       return;
     }
-    this.entries.set(symptoms.join(), { failure, symptoms, occurrences: 1, isShrunk: false });
-    this.onChange();
+    this.#entries.set(symptoms.join(), { failure, symptoms, occurrences: 1, isShrunk: false });
+    this.#onChange();
   }
 
   /** Replaces each failure that was added since the last call. */
   async shrinkNew(shrink: (failure: ReplayFailure) => Promise<ReplayFailure>): Promise<void> {
-    for (const entry of this.entries.values()) {
+    for (const entry of this.#entries.values()) {
       if (entry.isShrunk) continue;
       entry.failure = await shrink(entry.failure);
       entry.isShrunk = true;
-      this.onChange();
+      this.#onChange();
     }
   }
 }

@@ -42,11 +42,13 @@ interface Entry {
 export class Waivers {
   readonly #entries: ReadonlyMap<Waiver, Entry>;
   readonly #probationByCall = new Map<string, ReplayFailure>();
+  readonly #context: FaultContext;
 
   constructor(
     readonly listed: readonly Waiver[],
-    private readonly context: FaultContext,
+    context: FaultContext,
   ) {
+    this.#context = context;
     const entryOf = (waiver: Waiver): Entry => {
       const { failure, isRace } = waiver.evidence;
       const faults = faultsOf(failure as ReplayFailure, context, isRace);
@@ -90,7 +92,7 @@ export class Waivers {
   /** Whether a repetition of the waiver's schedule has failed in the recorded way, and in no other. */
   isAsSaved(waiver: Waiver, failure: ReplayFailure): boolean {
     const { faults } = this.#entries.get(waiver)!;
-    const found = faultsOf(failure, this.context, waiver.evidence.isRace);
+    const found = faultsOf(failure, this.#context, waiver.evidence.isRace);
     return found.every((fault) => faults.some((each) => areAlike(each, fault)));
   }
 
@@ -122,7 +124,7 @@ export class Waivers {
         steps?.has(stepFingerprint(failure)) !== false,
     );
     if (candidates.length === 0) return [];
-    const explanations = faultsOf(failure, this.context, false).map((fault) =>
+    const explanations = faultsOf(failure, this.#context, false).map((fault) =>
       candidates.filter(({ faults }) => faults.some((each) => areAlike(each, fault))),
     );
     return explanations.some(({ length }) => length === 0) ? [] : [...new Set(explanations.flat())];
