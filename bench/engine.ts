@@ -51,11 +51,21 @@ const checkerFlags = {
 
 function check({ module, cfg, libraryPaths }: BenchModel, checker: keyof typeof checkerFlags) {
   const args = [
-    ...[fileURLToPath(new URL('cli.js', built)), 'check', module, '--config', cfg],
+    fileURLToPath(new URL('cli.js', built)),
+    'check',
+    module,
+    '--config',
+    cfg,
     ...libraryPaths.flatMap((folder) => ['--library', folder]),
     ...checkerFlags[checker],
-    ...['--workers', '1', '--no-cache', '--json'],
-    ...['--timeout', '3600', '--memory', '4096'],
+    '--workers',
+    '1',
+    '--no-cache',
+    '--json',
+    '--timeout',
+    '3600',
+    '--memory',
+    '4096',
   ];
   const before = childrenSeconds();
   const output = execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' });

@@ -51,7 +51,8 @@ const createCall =
 
 async function createTable(call: Call): Promise<void> {
   await call('CreateTable', {
-    ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
+    TableName,
+    BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: [{ AttributeName: 'id', AttributeType: 'N' }],
     KeySchema: [{ AttributeName: 'id', KeyType: 'HASH' }],
   });

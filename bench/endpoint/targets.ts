@@ -57,7 +57,11 @@ export async function startTriad(options: RegionOptions): Promise<Triad> {
   const [port, controlPort] = [await freePort(), await freePort()];
   const profileFlags = profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profile}`];
   const region = await startDevRegion({
-    ...{ folder, groups, hasMetadata, inMemory: false, controlPort },
+    folder,
+    groups,
+    hasMetadata,
+    inMemory: false,
+    controlPort,
     endpoint: { port, auth: true, throttle: options.throttle === true },
     logger: pino({ level: 'silent' }),
     program: [process.execPath, ...profileFlags, join(build, 'main.js')],
@@ -87,7 +91,8 @@ const isListening = (port: number): Promise<boolean> =>
 export function installDynalite(): { readonly command: readonly string[] } | Unavailable {
   const cwd = join(repository, 'bench/dynalite');
   const installed = spawnSync('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], {
-    ...{ cwd, encoding: 'utf8' },
+    cwd,
+    encoding: 'utf8',
   });
   if (installed.status !== 0) return { missing: installed.error?.message ?? installed.stderr };
   const program = join(cwd, 'node_modules/.bin/dynalite');

@@ -236,7 +236,13 @@ function applyWrite(call: Call, current: unknown): [after: unknown, done: boolea
 function formatLine(call: Call, result: unknown): string {
   const { process, op, key, value, invoke, end, known: isOutcomeKnown } = call;
   return JSON.stringify({
-    ...{ process, op, key, value, result: isOutcomeKnown ? result : null, invoke },
-    ...{ return: isOutcomeKnown ? end : null, status: isOutcomeKnown ? 'ok' : 'info' },
+    process,
+    op,
+    key,
+    value,
+    result: isOutcomeKnown ? result : null,
+    invoke,
+    return: isOutcomeKnown ? end : null,
+    status: isOutcomeKnown ? 'ok' : 'info',
   });
 }

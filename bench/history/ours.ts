@@ -99,9 +99,13 @@ for (const file of positionals) {
   costs.sort((a, b) => a - b);
   console.log(
     JSON.stringify({
-      ...{ file, verdict: last?.verdict, cpuMs: costs[costs.length >> 1] },
-      ...{ reps: costs.length, peakMb: process.resourceUsage().maxRSS / 1024 },
-      ...{ operations: last?.operations, steps: last?.steps },
+      file,
+      verdict: last?.verdict,
+      cpuMs: costs[costs.length >> 1],
+      reps: costs.length,
+      peakMb: process.resourceUsage().maxRSS / 1024,
+      operations: last?.operations,
+      steps: last?.steps,
     }),
   );
 }

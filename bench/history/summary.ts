@@ -60,15 +60,15 @@ function formatRow(name: string, all: readonly Pair[]): string[] {
   const slowest = Math.max(...all.map(({ ours }) => ours.cpuMs));
   return [
     `${name} (${all.length})`,
-    ...[
-      String(countUndecided(all.map(({ ours }) => ours))),
-      String(countUndecided(theirs)),
-      oursText,
-      theirsText,
-    ],
+    String(countUndecided(all.map(({ ours }) => ours))),
+    String(countUndecided(theirs)),
+    oursText,
+    theirsText,
     decidedByBoth.length === 0 ? none : formatNumber(other / oursMs),
     comparable.length === 0 ? none : formatNumber(lowest),
-    ...[formatNumber(slowest), formatPeak(all.map(({ ours }) => ours)), formatPeak(theirs)],
+    formatNumber(slowest),
+    formatPeak(all.map(({ ours }) => ours)),
+    formatPeak(theirs),
   ];
 }
 

@@ -15,7 +15,10 @@ const sampleSeconds = 10;
 
 export async function burstsChart(): Promise<Figure> {
   const table = new SimulatedTable({
-    ...{ units, isOnDemand: false, admission: equalShare(units, 1), batchesPerSecond: 10 },
+    units,
+    isOnDemand: false,
+    admission: equalShare(units, 1),
+    batchesPerSecond: 10,
   });
   const demanded: [number, number][] = [];
   const served: [number, number][] = [];
@@ -34,17 +37,23 @@ export async function burstsChart(): Promise<Figure> {
   const ticks = [0, 10, 20, 30, 40];
   const chart: Chart = {
     title: 'Spikes on a partition of 100 writes per second',
-    ...{ label: 'time, minutes', ticks },
+    label: 'time, minutes',
+    ticks,
     panels: [
       {
-        ...{ label: 'writes per second', top: 400, ticks: [0, 100, 200, 300, 400] },
+        label: 'writes per second',
+        top: 400,
+        ticks: [0, 100, 200, 300, 400],
         series: [
           { name: 'requested', style: 'plain', points: demanded },
           { name: 'served', style: 'good', points: served },
         ],
       },
       {
-        ...{ label: 'reserve, seconds', top: 300, ticks: [0, 100, 200, 300], height: 130 },
+        label: 'reserve, seconds',
+        top: 300,
+        ticks: [0, 100, 200, 300],
+        height: 130,
         series: [{ name: 'burst capacity', style: 'other', points: burstCapacity }],
       },
     ],

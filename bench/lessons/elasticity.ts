@@ -80,7 +80,10 @@ class Partitions {
 
 export async function elasticityChart(): Promise<Figure> {
   const table = new SimulatedTable({
-    ...{ units: initialCapacity, isOnDemand: true, admission: 'global', batchesPerSecond: 1 },
+    units: initialCapacity,
+    isOnDemand: true,
+    admission: 'global',
+    batchesPerSecond: 1,
   });
   const partitions = new Partitions();
   const [requested, served, counts] = [[], [], []] as [number, number][][];
@@ -109,21 +112,23 @@ export async function elasticityChart(): Promise<Figure> {
   }
   const chart: Chart = {
     title: 'On demand: from zero to 100,000 writes per second, down, and up again',
-    ...{ label: 'time, minutes', ticks: [0, 30, 60, 90, 120, 150, 180, 210, 240] },
+    label: 'time, minutes',
+    ticks: [0, 30, 60, 90, 120, 150, 180, 210, 240],
     panels: [
       {
-        ...{
-          label: 'writes per second',
-          top: 100_000,
-          ticks: [0, 25_000, 50_000, 75_000, 100_000],
-        },
+        label: 'writes per second',
+        top: 100_000,
+        ticks: [0, 25_000, 50_000, 75_000, 100_000],
         series: [
           { name: 'served', style: 'good', points: served! },
           { name: 'requested', style: 'plain', points: requested! },
         ],
       },
       {
-        ...{ label: 'partitions', top: 400, ticks: [0, 200, 400], height: 110 },
+        label: 'partitions',
+        top: 400,
+        ticks: [0, 200, 400],
+        height: 110,
         series: [{ name: 'partitions of the table', style: 'other', points: counts! }],
       },
     ],

@@ -77,14 +77,13 @@ export async function lagChart(): Promise<Figure> {
   const lag = untilMinute - hotMinute;
   const chart: Chart = {
     title: 'One of 8 partitions becomes hot; adaptive capacity follows',
-    ...{ label: 'time, minutes', ticks: [0, 5, 10, 15, 20] },
+    label: 'time, minutes',
+    ticks: [0, 5, 10, 15, 20],
     panels: [
       {
-        ...{
-          label: 'writes per second, whole table',
-          top: 2_000,
-          ticks: [0, 500, 1_000, 1_500, 2_000],
-        },
+        label: 'writes per second, whole table',
+        top: 2_000,
+        ticks: [0, 500, 1_000, 1_500, 2_000],
         series: [
           {
             name: 'the table’s capacity',
@@ -118,10 +117,13 @@ export async function movingChart(): Promise<Figure> {
     averagedPoints(seconds, (each) => each.throttled, 20);
   const chart: Chart = {
     title: 'Another partition becomes hot every 5 minutes',
-    ...{ label: 'time, minutes', ticks: [0, 5, 10, 15, 20] },
+    label: 'time, minutes',
+    ticks: [0, 5, 10, 15, 20],
     panels: [
       {
-        ...{ label: 'throttled writes per second', top: 600, ticks: [0, 200, 400, 600] },
+        label: 'throttled writes per second',
+        top: 600,
+        ticks: [0, 200, 400, 600],
         series: [
           { name: 'adaptive capacity', style: 'area', points: throttled(adaptiveRun) },
           { name: 'global admission', style: 'good', points: throttled(globalRun) },

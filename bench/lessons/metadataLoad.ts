@@ -54,11 +54,13 @@ const increaseFactor = ({ warm, cold }: Run, metric: Metric, ms = 1_000): number
 function chartOf(few: Run, many: Run): Chart {
   return {
     title: 'All routers lose their caches at once',
-    ...{ label: 'time since cache loss, ms', ticks: [fromMs, 0, 200, untilMs] },
+    label: 'time since cache loss, ms',
+    ticks: [fromMs, 0, 200, untilMs],
     panels: [
       {
         label: 'lookups per second',
-        ...{ top: 24_000, ticks: [0, 8_000, 16_000, 24_000] },
+        top: 24_000,
+        ticks: [0, 8_000, 16_000, 24_000],
         series: [
           { name: 'conventional cache', style: 'area', points: points(few, conventionalRate) },
           { name: 'triad: metadata service', style: 'good', points: points(few, serviceQueryRate) },
@@ -66,7 +68,10 @@ function chartOf(few: Run, many: Run): Chart {
         ],
       },
       {
-        ...{ label: 'p99 latency, ms', top: 60, ticks: [0, 20, 40, 60], height: 130 },
+        label: 'p99 latency, ms',
+        top: 60,
+        ticks: [0, 20, 40, 60],
+        height: 130,
         series: [
           { name: `${fewTables} tables`, style: 'good', points: points(few, p99Ms) },
           { name: `${manyTables} tables`, style: 'bad', points: points(many, p99Ms) },

@@ -28,7 +28,11 @@ const homeRecord = JSON.stringify({
 
 function recordOf(table: number): string {
   const record: Table = {
-    ...{ name: nameOf(table), id: idOf(table), status: 'ACTIVE', createdMs: 0, isProtected: false },
+    name: nameOf(table),
+    id: idOf(table),
+    status: 'ACTIVE',
+    createdMs: 0,
+    isProtected: false,
     partition: { name: 'id', type: 'S' },
     parts: [{ from: '', group: groupOf(table) }],
   };

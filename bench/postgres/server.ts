@@ -92,7 +92,9 @@ export async function startPostgres(): Promise<PostgresServer> {
     if (!isReady) throw new Error(`PostgreSQL did not start: ${log}`);
     const url = `postgres://postgres:${password}@127.0.0.1:${port}/postgres`;
     return {
-      ...{ url, port, pid: child.pid! },
+      url,
+      port,
+      pid: child.pid!,
       async query(sql) {
         const client = new pg.Client(url);
         await client.connect();

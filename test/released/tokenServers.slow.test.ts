@@ -26,8 +26,11 @@ async function createRegion() {
   const nextAddress = () => ({ host, port: ports.pop()! });
   const base = threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false });
   const nodes = [...ids, 'n4'].map((id) => ({
-    ...{ id, zone: id, role: 'storage' },
-    ...{ address: nextAddress(), http: nextAddress() },
+    id,
+    zone: id,
+    role: 'storage',
+    address: nextAddress(),
+    http: nextAddress(),
   }));
   const control = nextAddress();
   const config = join(folder, 'region.json');

@@ -108,7 +108,9 @@ export class BulkWorkload {
   async #read(key: string, outcomes: Outcomes, mustFinish = false): Promise<void> {
     const operation = this.#random.pick(['Query', 'Scan']);
     const request = {
-      ...{ TableName, ConsistentRead: true, ProjectionExpression: 'k, s' },
+      TableName,
+      ConsistentRead: true,
+      ProjectionExpression: 'k, s',
       [operation === 'Query' ? 'KeyConditionExpression' : 'FilterExpression']: 'k = :k',
       ExpressionAttributeValues: { ':k': { S: key } },
     };

@@ -109,8 +109,13 @@ const loads: readonly Load[] = [
   { ...tableExhaustingLoad, units: 20, indexUnits: 2, servedMin: { 'index write': 300 } },
   // An endpoint avoids a failed server for five seconds, and must not run out of servers.
   {
-    ...{ units: 2, sizes: [1, 9], volleyScale: 1, meanPauseUs: 100_000, durationUs: 4_000_000 },
-    ...{ restarts: 2, servedMin: {} },
+    units: 2,
+    sizes: [1, 9],
+    volleyScale: 1,
+    meanPauseUs: 100_000,
+    durationUs: 4_000_000,
+    restarts: 2,
+    servedMin: {},
   },
   { ...tableExhaustingLoad, units: 1, sizes: [1, 3, 16], servedMin: { 'table read': 150 } },
   // The table throttles requests that its index has admitted.

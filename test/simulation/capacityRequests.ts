@@ -194,7 +194,8 @@ export class CapacityClient {
 
   #updateWithoutChange(Key: Item): Request {
     return {
-      ...{ operation: 'UpdateItem', body: { TableName, Key, UpdateExpression: 'REMOVE z' } },
+      operation: 'UpdateItem',
+      body: { TableName, Key, UpdateExpression: 'REMOVE z' },
       onServed: () => ({ 'table write': writeUnits(this.#items.get(Key['s']!.S)) }),
     };
   }
@@ -237,7 +238,8 @@ export class CapacityClient {
       after === undefined ? { DeleteRequest: { Key } } : { PutRequest: { Item: after } },
     );
     return {
-      ...{ operation: 'BatchWriteItem', body: { RequestItems: { [TableName]: batch } } },
+      operation: 'BatchWriteItem',
+      body: { RequestItems: { [TableName]: batch } },
       onServed: ({ UnprocessedItems }) => {
         const processed = processedOf(batch, ofTable<object[]>(UnprocessedItems));
         this.#countBatch('write', batch.length, processed.length);
@@ -300,16 +302,20 @@ export class CapacityClient {
       this.#single(writes[1]!, capacity),
       this.#single(write, { ReturnValues: 'ALL_OLD' }),
       {
-        ...{ operation: `${write.kind}Item`, body: never, expectedError: 'ConditionalCheckFailed' },
+        operation: `${write.kind}Item`,
+        body: never,
+        expectedError: 'ConditionalCheckFailed',
         onServed: () => ({ 'table write': failedUnits }),
       },
       this.#batchWrite(writes),
       {
-        ...{ operation: 'TransactWriteItems', body: { TransactItems } },
+        operation: 'TransactWriteItems',
+        body: { TransactItems },
         onServed: () => applyAll(writes, 2),
       },
       {
-        ...{ operation: 'TransactWriteItems', expectedError: 'TransactionCanceled' },
+        operation: 'TransactWriteItems',
+        expectedError: 'TransactionCanceled',
         body: { TransactItems: [{ [write.kind]: never }] },
         onServed: () => ({ 'table write': 2 * failedUnits }),
       },
@@ -319,7 +325,8 @@ export class CapacityClient {
         onServed: () => applyAll([write]),
       },
       {
-        ...{ operation: 'BatchExecuteStatement', body: { Statements: writes.map(statementOf) } },
+        operation: 'BatchExecuteStatement',
+        body: { Statements: writes.map(statementOf) },
         onServed: ({ Responses }) =>
           applyAll(writes.filter((_, i) => !('Error' in (Responses as object[])[i]!))),
       },
@@ -335,7 +342,8 @@ export class CapacityClient {
   #get(Key: Item, ConsistentRead: boolean): Request {
     const projection = ConsistentRead ? { ProjectionExpression: 'k' } : {};
     return {
-      ...{ operation: 'GetItem', body: { TableName, Key, ConsistentRead, ...projection } },
+      operation: 'GetItem',
+      body: { TableName, Key, ConsistentRead, ...projection },
       onServed: ({ Item: returned }) => {
         const item = ConsistentRead ? this.#items.get(Key['s']!.S) : (returned as Item | undefined);
         return { 'table read': readUnits([item], ConsistentRead) };
@@ -359,7 +367,8 @@ export class CapacityClient {
       Parameters: [Key['k'], Key['s']],
     }));
     const indexScan: Request = {
-      ...{ operation: 'Scan', body: { TableName, IndexName, Limit: 2 } },
+      operation: 'Scan',
+      body: { TableName, IndexName, Limit: 2 },
       onServed: ({ Items }) => ({ 'index read': readUnits(Items as Item[], false) }),
     };
     return [
@@ -373,15 +382,18 @@ export class CapacityClient {
       },
       this.#batchGet(indexes, ConsistentRead),
       {
-        ...{ operation: 'TransactGetItems', onServed: transactionCost },
+        operation: 'TransactGetItems',
+        onServed: transactionCost,
         body: { TransactItems: Keys.map((Key) => ({ Get: { TableName, Key } })) },
       },
       {
-        ...{ operation: 'ExecuteStatement', body: { ...selects[0], ConsistentRead } },
+        operation: 'ExecuteStatement',
+        body: { ...selects[0], ConsistentRead },
         onServed: costOfPage,
       },
       {
-        ...{ operation: 'ExecuteTransaction', body: { TransactStatements: selects } },
+        operation: 'ExecuteTransaction',
+        body: { TransactStatements: selects },
         onServed: transactionCost,
       },
       ...(this.#options.hasIndexes ? [indexScan] : []),

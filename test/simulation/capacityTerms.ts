@@ -94,20 +94,22 @@ class TermsRun {
   constructor(load: Load, random: SeededRandom) {
     [this.#load, this.#random] = [load, random];
     this.#groups = Array.from({ length: load.crowd ?? 1 }, (_, number) => ({
-      ...{ number, ballot: { epoch: 1, round: 1 }, members: nodes.slice(0, replicasPerGroup) },
-      ...{ share: load.shares[0]!, reported: new Map(), unreported: 0 },
+      number,
+      ballot: { epoch: 1, round: 1 },
+      members: nodes.slice(0, replicasPerGroup),
+      share: load.shares[0]!,
+      reported: new Map(),
+      unreported: 0,
     }));
     const nowMs = (): number => Math.round(this.#tick * limits.tickSeconds * 1_000);
     for (const node of nodes) {
       const admission = new NodeAdmission({
-        ...{
-          node,
-          servers: [],
-          leaving: [],
-          isFresh: true,
-          clock: { nowMs } as Clock,
-          wallMs: nowMs,
-        },
+        node,
+        servers: [],
+        leaving: [],
+        isFresh: true,
+        clock: { nowMs } as Clock,
+        wallMs: nowMs,
         send: (to, _group, message) => this.#deliver(node, to, message),
         nodeOf: (_group, replica) => replica.replace('replica on ', ''),
       });
@@ -240,7 +242,9 @@ class TermsRun {
     const share = Math.min(group.share, partitionUnits[kind]) / (isLeader ? 1 : replicasPerGroup);
     const name = `${group.number} ${node} ${kind} ${isLeader}`;
     const buckets = this.#buckets.get(name) ?? {
-      ...{ share, shareSeenTick: this.#tick, provisioned: this.#newBucket(share, 1) },
+      share,
+      shareSeenTick: this.#tick,
+      provisioned: this.#newBucket(share, 1),
       discardedMax: 0,
       withBurst: this.#newBucket(share, 1 + limits.burstSeconds),
       ceiling: this.#newBucket(partitionUnits[kind], 1),

@@ -101,8 +101,14 @@ export function generateTraffic(random: SeededRandom, index: number): Traffic {
     { ...steady, units: 1, endpoints: 8, load: 3, startsEmpty: true, pauseSeconds: 60 },
     { ...steady, units: 5, endpoints: 1, operation: 'read', costs: [0.5, 1.5], load: 0.75 },
     ...faults.map((fault) => ({
-      ...{ ...steady, units: 2, endpoints: 1, startsEmpty: true, fault },
-      ...{ load: index % 32 < 16 ? 3 : 0.75, requests: 180, pauseSeconds: 10 },
+      ...steady,
+      units: 2,
+      endpoints: 1,
+      startsEmpty: true,
+      fault,
+      load: index % 32 < 16 ? 3 : 0.75,
+      requests: 180,
+      pauseSeconds: 10,
     })),
     // Each refund is worth many seconds of the rate. In bursts, other requests repay its debt first.
     { ...refunded, units: 1, costs: [40], load: 8, arrivals: 'even', refused: 0.9 },
@@ -145,9 +151,15 @@ class TrafficRun {
       after: (delayMs, run) => this.#events.schedule(delayMs * 1_000, run),
     };
     this.#endpoints = Array.from({ length: traffic.endpoints }, (_, i) => ({
-      ...{ drawn: 0, charged: 0, throttled: 0, isCutOff: false },
+      drawn: 0,
+      charged: 0,
+      throttled: 0,
+      isCutOff: false,
       client: new AdmissionClient({
-        ...{ clock: clock as Clock, router: `r${i}`, isEnforced: true, servers },
+        clock: clock as Clock,
+        router: `r${i}`,
+        isEnforced: true,
+        servers,
         requestFromServer: (server, request) => this.#ask(this.#endpoints[i]!, server, request),
       }),
     }));

@@ -51,7 +51,10 @@ export class ControlPlane {
     this.#logger = logger as unknown as Logger;
     const { region, wire, failedMs } = options;
     new Healer({
-      ...{ region, wire, clock: proc.clock, logger: this.#logger },
+      region,
+      wire,
+      clock: proc.clock,
+      logger: this.#logger,
       fetchPage: options.pages.fetcherOf(proc),
       placedGroups: () => this.placedGroups,
       ...(failedMs !== undefined && { failedMs }),
@@ -78,17 +81,26 @@ export class ControlPlane {
     const { clock } = this.proc;
     const fetchJson = pages.fetcherOf(this.proc);
     const client = new Client(region.nodes, region.groups.length, {
-      ...{ region: region.region, wire, clock },
+      region: region.region,
+      wire,
+      clock,
     });
     const statuses = (): ReturnType<typeof fetchNodeStatuses> =>
       fetchNodeStatuses(region, undefined, fetchJson);
     const placer = new GroupPlacer({
-      ...{ region, wire, clock, client, logger: this.#logger, statuses },
+      region,
+      wire,
+      clock,
+      client,
+      logger: this.#logger,
+      statuses,
     });
     this.#placer = placer;
     this.#items = new ItemClient(client, region.groups.length);
     this.#splitter = new Splitter({
-      ...{ items: this.#items, clock, statuses },
+      items: this.#items,
+      clock,
+      statuses,
       nodes: new NodeControlClient({ region, wire, clock }),
     });
     pages.open(this.proc, region.control, {
@@ -108,7 +120,10 @@ export class ControlPlane {
     const { clock, wallMs } = this.proc;
     const fetchJson = pages.fetcherOf(this.proc);
     return new ArchiveMarker({
-      ...{ store, clock, wallMs, logger: this.#logger },
+      store,
+      clock,
+      wallMs,
+      logger: this.#logger,
       nodes: new NodeControlClient({ region, wire, clock }),
       groups: () =>
         this.#placer?.hasReadRecords === false

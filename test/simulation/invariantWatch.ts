@@ -31,7 +31,11 @@ const replicaInvariants = ['LogReplicaInv', 'SealedInv', 'RetiredInv'];
 const cheapGroupInvariants = ['OneServingLeaderInv', 'FreshLeaderInv'];
 const allGroupInvariants = [
   ...cheapGroupInvariants,
-  ...['AgreementInv', 'OneLogInv', 'LastEntryInv', 'CaughtUpInv', 'OneByOneInv'],
+  'AgreementInv',
+  'OneLogInv',
+  'LastEntryInv',
+  'CaughtUpInv',
+  'OneByOneInv',
 ];
 const fullCheckIntervalUs = 1_000_000;
 const noObservations: Observation[] = [];

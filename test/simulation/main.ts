@@ -306,8 +306,13 @@ for (const options of plannedRuns()) {
 const seconds = (performance.now() - startMs) / 1_000;
 const speed = Math.round(total.simulatedSeconds / seconds);
 const summary = {
-  ...{ ...total, simulatedSeconds: Math.round(total.simulatedSeconds), counts: faultCounts, speed },
-  ...{ ...regionCounts, servedMs: quantiles(servedMs), readyMs: quantiles(readyMs) },
+  ...total,
+  simulatedSeconds: Math.round(total.simulatedSeconds),
+  counts: faultCounts,
+  speed,
+  ...regionCounts,
+  servedMs: quantiles(servedMs),
+  readyMs: quantiles(readyMs),
   excused,
 };
 const notes = Object.entries(excused).map(([reason, count]) => `excused: ${count} ${reason}`);

@@ -303,7 +303,12 @@ export class SimulatedRegion {
       this.failure ??= lostRecordProblem ?? checkQuarantine(machine, log, groups);
     });
     return StorageNode.start({
-      ...{ region, node: id, fresh, wire, clock, wallMs },
+      region,
+      node: id,
+      fresh,
+      wire,
+      clock,
+      wallMs,
       fetchHealth: (http) => this.pages.fetcherOf(proc)(http, '/health'),
       disk: processDisk,
       itemsFolder: undefined,

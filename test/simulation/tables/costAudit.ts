@@ -311,13 +311,22 @@ export async function runCostAudit(seed: number): Promise<SimulationResult> {
   }
   const { events, logLines } = regions.at(-1)!;
   return {
-    ...{ seed, failure, checks, logLines, failedUs: events.nowUs },
-    ...{
-      digest: events.digest,
-      events: events.count,
-      simulatedMs: Math.round(events.nowUs / 1_000),
-    },
-    ...{ faults: [], injectedKinds: [], held: [], history: [] },
-    ...{ leaders: 0, changes: 0, splits: 0, servedMs: 0, readyMs: 0 },
+    seed,
+    failure,
+    checks,
+    logLines,
+    failedUs: events.nowUs,
+    digest: events.digest,
+    events: events.count,
+    simulatedMs: Math.round(events.nowUs / 1_000),
+    faults: [],
+    injectedKinds: [],
+    held: [],
+    history: [],
+    leaders: 0,
+    changes: 0,
+    splits: 0,
+    servedMs: 0,
+    readyMs: 0,
   };
 }

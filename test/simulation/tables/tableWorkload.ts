@@ -62,7 +62,11 @@ const chasingOperations = ['UpdateItem', 'UpdateItem', 'UpdateItem', 'DeleteItem
 const lostReplyRounds = 4;
 const lostReplyOperations = [
   ...chasingOperations,
-  ...['PutItem', 'DeleteItem', 'BatchWriteItem', 'ExecuteStatement', 'BatchExecuteStatement'],
+  'PutItem',
+  'DeleteItem',
+  'BatchWriteItem',
+  'ExecuteStatement',
+  'BatchExecuteStatement',
 ];
 /** Delayed index updates arrive within this time, after which the indexes must still match. */
 const lateUpdateUs = 10_000_000;

@@ -81,9 +81,21 @@ export function harness(changes: Partial<HarnessCheck> = {}): HarnessCheck {
 
 export function proof(changes: Partial<ProofCheck> = {}): ProofCheck {
   return {
-    ...{ name: 'LockProof', room: 'specs/lock', verdict: 'ok', result: 'proved' },
-    ...{ invariants: ['Safe'], properties: [], lemmas: [], constants: [], obligations: [] },
-    ...{ satisfiability: [], problems: [], unused: [], notes: [], cached: false, seconds: 1 },
+    name: 'LockProof',
+    room: 'specs/lock',
+    verdict: 'ok',
+    result: 'proved',
+    invariants: ['Safe'],
+    properties: [],
+    lemmas: [],
+    constants: [],
+    obligations: [],
+    satisfiability: [],
+    problems: [],
+    unused: [],
+    notes: [],
+    cached: false,
+    seconds: 1,
     failures: [],
     solver: { name: 'z3', version: '5.5.0', build: 'wasm', rlimit: 1 },
     ...changes,
@@ -92,9 +104,24 @@ export function proof(changes: Partial<ProofCheck> = {}): ProofCheck {
 
 export function cluster(changes: Partial<ClusterCheck> = {}): ClusterCheck {
   return {
-    ...{ schema: 'bisim.fuzz.1', name: 'raft', cluster: 'raft', verdict: 'ok', reason: null },
-    ...{ nodes: [], seed: 1, shard: null, runs: 50, events: 900, states: 40, eventCounts: {} },
-    ...{ checked: [], notChecked: [], goals: [], waivers: [], problems: [], seconds: 1 },
+    schema: 'bisim.fuzz.1',
+    name: 'raft',
+    cluster: 'raft',
+    verdict: 'ok',
+    reason: null,
+    nodes: [],
+    seed: 1,
+    shard: null,
+    runs: 50,
+    events: 900,
+    states: 40,
+    eventCounts: {},
+    checked: [],
+    notChecked: [],
+    goals: [],
+    waivers: [],
+    problems: [],
+    seconds: 1,
     ...changes,
   };
 }
@@ -110,12 +137,22 @@ export function outcomeOf(
 ): Outcome {
   const { list = [], ...rest } = changes;
   const report: VerifyRun = {
-    ...{ schema: 'bisim.verify.1', verdict: 'ok', exitCode: 0, models: [model('Lock')] },
-    ...{ edges: 0, edgesTotal: 0, behaviours: 0, histories: 0, skipped: [], problems: [] },
+    schema: 'bisim.verify.1',
+    verdict: 'ok',
+    exitCode: 0,
+    models: [model('Lock')],
+    edges: 0,
+    edgesTotal: 0,
+    behaviours: 0,
+    histories: 0,
+    skipped: [],
+    problems: [],
     mutants: { killed: 0, total: list.length, list },
     knownBad: { rejected: 6, total: 6 },
     environment: { java: '17.0.15', tlc: '2.18', node: '20.20.2' },
-    ...{ cached: false, seed: 1, seconds: 1_000 },
+    cached: false,
+    seed: 1,
+    seconds: 1_000,
     ...rest,
   };
   return verifyOutcome(report, { ...noDrawings, ...drawings });

@@ -117,7 +117,9 @@ it('serves HTTPS to clients with a valid key, and reloads keys without a restart
   const httpsAgent = new Agent({ rejectUnauthorized: false });
   const listTablesWithSecret = async (secretAccessKey: string): Promise<unknown> => {
     const client = new DynamoDBClient({
-      ...{ endpoint: endpoint.url, region: 'local', requestHandler: { httpsAgent } },
+      endpoint: endpoint.url,
+      region: 'local',
+      requestHandler: { httpsAgent },
       credentials: { accessKeyId: 'A', secretAccessKey },
     });
     const result = client.send(new ListTablesCommand({})).then(

@@ -35,7 +35,9 @@ it.each(['fail', 'are never archived'])(
       throw new Error('no room');
     };
     const context = stubContext({
-      ...{ clock, nowMs: clock.nowMs, reportError: () => undefined },
+      clock,
+      nowMs: clock.nowMs,
+      reportError: () => undefined,
       items: {
         get: async (key: string) => claims.get(key) ?? null,
         change: async (key: string) => (claims.set(key, String(clock.nowMs())), { isDone: true }),

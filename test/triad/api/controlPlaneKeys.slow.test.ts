@@ -36,15 +36,19 @@ let endpoint: StartedEndpoint;
 let nowMs = 0;
 const failures: unknown[] = [];
 const clock = {
-  ...{ nowMs: () => nowMs, every: () => ({ cancel: () => undefined }) },
-  ...{ after: () => ({ cancel: () => undefined }), soon: (run: () => void) => run() },
+  nowMs: () => nowMs,
+  every: () => ({ cancel: () => undefined }),
+  after: () => ({ cancel: () => undefined }),
+  soon: (run: () => void) => run(),
 };
 const keyCache = new ControlPlaneKeyCache({
   fetchKeys: async () =>
     (await fetchPage(region.control, accessKeysPath, {
       keys: readTlsKeys('client.pem'),
     })) as ClientKey[],
-  ...{ clock, nowMs: () => 0, onError: (error) => void failures.push(error) },
+  clock,
+  nowMs: () => 0,
+  onError: (error) => void failures.push(error),
 });
 
 beforeAll(async () => {
@@ -81,7 +85,8 @@ async function sendAs(
   const { host, hostname, protocol } = new URL(endpoint.url);
   const body = JSON.stringify(request);
   const headers = {
-    ...{ host, 'x-amz-target': `DynamoDB_20120810.${operation}` },
+    host,
+    'x-amz-target': `DynamoDB_20120810.${operation}`,
     'content-type': 'application/x-amz-json-1.0',
   };
   const unsigned = { method: 'POST', protocol, hostname, path: '/', headers, body };
@@ -135,7 +140,8 @@ it('restricts a key to the tables that it may read and write', { tags: 'full' },
 it('an endpoint serves requests for 12 hours without the control plane, and then stops', async () => {
   const TableName = 'shop.stock';
   await sendAs('A', 'CreateTable', {
-    ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
+    TableName,
+    BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: [{ AttributeName: 'id', AttributeType: 'S' }],
     KeySchema: [{ AttributeName: 'id', KeyType: 'HASH' }],
   });

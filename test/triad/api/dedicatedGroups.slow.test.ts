@@ -72,7 +72,12 @@ async function withRegion<T>(
   const client = connect(region.region.nodes, sharedGroupCount, { timeoutMs: 30_000 });
   const wake = () => void fetchPage(region.region.control, '/placing').catch(() => undefined);
   const endpoint = await startEndpoint({
-    ...{ host, port, client, groups: sharedGroupCount, nowMs: wallMs, warn: () => undefined },
+    host,
+    port,
+    client,
+    groups: sharedGroupCount,
+    nowMs: wallMs,
+    warn: () => undefined,
     ...(groupsPerTable !== undefined && {
       ownGroups: { onDemandGroupCount: groupsPerTable, wake },
       admission: { isEnforced: false },

@@ -21,12 +21,20 @@ import { forAll } from '../../forAll.ts';
 
 const groupCount = 2;
 const index: Index = {
-  ...{ name: 'by-g', id: 'i'.repeat(16), projection: 'ALL' },
-  ...{ partition: { name: 'g', type: 'S' }, sort: { name: 'n', type: 'N' } },
+  name: 'by-g',
+  id: 'i'.repeat(16),
+  projection: 'ALL',
+  partition: { name: 'g', type: 'S' },
+  sort: { name: 'n', type: 'N' },
 };
 const table: Table = {
-  ...{ name: 'table', id: 't'.repeat(16), status: 'ACTIVE', createdMs: 0, isProtected: false },
-  ...{ partition: { name: 'k', type: 'S' }, global: [index] },
+  name: 'table',
+  id: 't'.repeat(16),
+  status: 'ACTIVE',
+  createdMs: 0,
+  isProtected: false,
+  partition: { name: 'k', type: 'S' },
+  global: [index],
 };
 
 class Crash extends Error {}

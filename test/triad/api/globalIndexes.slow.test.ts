@@ -11,13 +11,15 @@ type Json = Readonly<Record<string, unknown>>;
 
 let endpoint: StartedEndpoint;
 const index = (IndexName: string, keys: readonly string[], Projection: object): object => ({
-  ...{ IndexName, Projection },
+  IndexName,
+  Projection,
   KeySchema: keys.map((AttributeName, i) => {
     return { AttributeName, KeyType: i === 0 ? 'HASH' : 'RANGE' };
   }),
 });
 const table = {
-  ...{ TableName: 'global', BillingMode: 'PAY_PER_REQUEST' },
+  TableName: 'global',
+  BillingMode: 'PAY_PER_REQUEST',
   AttributeDefinitions: [
     { AttributeName: 'k', AttributeType: 'S' },
     { AttributeName: 'g', AttributeType: 'S' },
@@ -36,7 +38,9 @@ const put = (k: string, extra: object): Promise<Json> =>
   call('PutItem', { TableName: 'global', Item: { k: { S: k }, ...extra } });
 const query = (g: string, extra: object = {}): Promise<Json> =>
   call('Query', {
-    ...{ TableName: 'global', IndexName: 'by-g', KeyConditionExpression: 'g = :g' },
+    TableName: 'global',
+    IndexName: 'by-g',
+    KeyConditionExpression: 'g = :g',
     ExpressionAttributeValues: { ':g': { S: g } },
     ...extra,
   });
@@ -72,7 +76,9 @@ it('an index reflects puts, updates and deletes, in sort key order', async () =>
   await Promise.all(items.map((item, i) => put(`i${i}`, item)));
   await call('DeleteItem', { TableName: 'global', Key: { k: { S: 'i2' } } });
   await call('UpdateItem', {
-    ...{ TableName: 'global', Key: { k: { S: 'i1' } }, UpdateExpression: 'SET n = :n' },
+    TableName: 'global',
+    Key: { k: { S: 'i1' } },
+    UpdateExpression: 'SET n = :n',
     ExpressionAttributeValues: { ':n': { N: '3' } },
   });
   await expect
@@ -82,7 +88,8 @@ it('an index reflects puts, updates and deletes, in sort key order', async () =>
         { k: { S: 'i0' }, ...items[0] },
         { k: { S: 'i1' }, g: { S: 'x' }, n: { N: '3' } },
       ],
-      ...{ Count: 2, ScannedCount: 2 },
+      Count: 2,
+      ScannedCount: 2,
     });
   const attributeNames = async (): Promise<unknown> => {
     const scanned = await call('Scan', { TableName: 'global', IndexName: 'by-n' });
@@ -96,25 +103,34 @@ it('an index reflects puts, updates and deletes, in sort key order', async () =>
 
 it('an index consumes its own capacity', async () => {
   const written = await call('PutItem', {
-    ...{ TableName: 'global', ReturnConsumedCapacity: 'INDEXES' },
+    TableName: 'global',
+    ReturnConsumedCapacity: 'INDEXES',
     Item: { k: { S: 'c' }, n: { N: '1' } },
   });
   expect(written['ConsumedCapacity']).toEqual({
-    ...{ TableName: 'global', CapacityUnits: 2, Table: { CapacityUnits: 1 } },
+    TableName: 'global',
+    CapacityUnits: 2,
+    Table: { CapacityUnits: 1 },
     GlobalSecondaryIndexes: { 'by-n': { CapacityUnits: 1 } },
   });
   const moved = await call('UpdateItem', {
-    ...{ TableName: 'global', ReturnConsumedCapacity: 'INDEXES', Key: { k: { S: 'c' } } },
-    ...{ UpdateExpression: 'SET n = :n, g = :g' },
+    TableName: 'global',
+    ReturnConsumedCapacity: 'INDEXES',
+    Key: { k: { S: 'c' } },
+    UpdateExpression: 'SET n = :n, g = :g',
     ExpressionAttributeValues: { ':n': { N: '2' }, ':g': { S: 'c' } },
   });
   expect(moved['ConsumedCapacity']).toEqual({
-    ...{ TableName: 'global', CapacityUnits: 4, Table: { CapacityUnits: 1 } },
+    TableName: 'global',
+    CapacityUnits: 4,
+    Table: { CapacityUnits: 1 },
     GlobalSecondaryIndexes: { 'by-g': { CapacityUnits: 1 }, 'by-n': { CapacityUnits: 2 } },
   });
   const read = await query('none', { ReturnConsumedCapacity: 'INDEXES' });
   expect(read['ConsumedCapacity']).toEqual({
-    ...{ TableName: 'global', CapacityUnits: 0.5, Table: { CapacityUnits: 0 } },
+    TableName: 'global',
+    CapacityUnits: 0.5,
+    Table: { CapacityUnits: 0 },
     GlobalSecondaryIndexes: { 'by-g': { CapacityUnits: 0.5 } },
   });
   await call('DeleteItem', { TableName: 'global', Key: { k: { S: 'c' } } });

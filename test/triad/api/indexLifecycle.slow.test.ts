@@ -16,7 +16,12 @@ type Json = Readonly<Record<string, unknown>>;
 const keys = { partition: { name: 'k', type: 'S' } } as const;
 /** A table whose index is just created (`made`), backfilling (`filling`) or being deleted (`gone`). */
 const tableWithIndexInPhase = (phase: 'made' | 'filling' | 'gone'): Table => ({
-  ...{ name: 'table', id: 't', status: 'ACTIVE', createdMs: 0, isProtected: false, ...keys },
+  name: 'table',
+  id: 't',
+  status: 'ACTIVE',
+  createdMs: 0,
+  isProtected: false,
+  ...keys,
   global: [{ name: 'by-k', id: 'i', projection: 'ALL', ...keys, work: newIndexWork(phase, 0) }],
 });
 
@@ -90,7 +95,8 @@ const createIndex = {
   GlobalSecondaryIndexUpdates: [
     {
       Create: {
-        ...{ IndexName: 'by-g', Projection: { ProjectionType: 'ALL' } },
+        IndexName: 'by-g',
+        Projection: { ProjectionType: 'ALL' },
         KeySchema: [{ AttributeName: 'g', KeyType: 'HASH' }],
       },
     },

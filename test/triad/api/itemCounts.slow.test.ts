@@ -43,7 +43,8 @@ it('counts the items and bytes of a table and its indexes', async () => {
     .toMatchObject({
       Table: {
         // Attribute names count towards the size.
-        ...{ ItemCount: 2, TableSizeBytes: 4 + 2 + 9 + 4 },
+        ItemCount: 2,
+        TableSizeBytes: 4 + 2 + 9 + 4,
         GlobalSecondaryIndexes: [{ ItemCount: 1, IndexSizeBytes: 4 + 2 }],
       },
     });

@@ -13,7 +13,8 @@ const KeySchema = [
 ];
 const types = { k: 'S', game: 'S', year: 'N', round: 'S', points: 'N' };
 const table = {
-  ...{ TableName: 'matches', BillingMode: 'PAY_PER_REQUEST' },
+  TableName: 'matches',
+  BillingMode: 'PAY_PER_REQUEST',
   AttributeDefinitions: Object.entries(types).map(([AttributeName, AttributeType]) => {
     return { AttributeName, AttributeType };
   }),
@@ -52,12 +53,18 @@ afterAll(async () => {
 });
 
 const values = {
-  ...{ ':game': { S: 'chess' }, ':year': { N: '2024' }, ':round': { S: 'final' } },
-  ...{ ':nine': { N: '9' }, ':ten': { N: '10' }, ':fi': { S: 'fi' } },
+  ':game': { S: 'chess' },
+  ':year': { N: '2024' },
+  ':round': { S: 'final' },
+  ':nine': { N: '9' },
+  ':ten': { N: '10' },
+  ':fi': { S: 'fi' },
 };
 const query = (condition: string, extra: object = {}): Promise<Json> =>
   call('Query', {
-    ...{ TableName: 'matches', IndexName: 'by-game', KeyConditionExpression: condition },
+    TableName: 'matches',
+    IndexName: 'by-game',
+    KeyConditionExpression: condition,
     ...(condition.includes('#year') && { ExpressionAttributeNames: { '#year': 'year' } }),
     ExpressionAttributeValues: Object.fromEntries(
       Object.entries(values).filter(([name]) => condition.includes(name)),
@@ -178,7 +185,8 @@ it('resumes from the end of a page when all keys have the maximum length', async
   const range = names.map((AttributeName) => ({ AttributeName, KeyType: 'RANGE' }));
   const hash = { AttributeName: 'k', KeyType: 'HASH' };
   const created = await call('CreateTable', {
-    ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
+    TableName,
+    BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: ['k', 's', ...names].map((AttributeName) => {
       return { AttributeName, AttributeType: names.includes(AttributeName) ? 'S' : 'B' };
     }),

@@ -63,9 +63,21 @@ it(
     const keys = ['cli 1', 'cli 2', 'cli 3'];
     for (const k of keys) await documents.put({ TableName, Item: { k, cli: true } });
     const { code, stdout, stderr, exitCode } = await run('aws', [
-      ...['dynamodb', 'scan', '--endpoint-url', endpoint.url, '--table-name', TableName],
-      ...['--consistent-read', '--page-size', '1', '--filter-expression', 'attribute_exists(cli)'],
-      ...['--query', 'sort(Items[].k.S)', '--output', 'json'],
+      'dynamodb',
+      'scan',
+      '--endpoint-url',
+      endpoint.url,
+      '--table-name',
+      TableName,
+      '--consistent-read',
+      '--page-size',
+      '1',
+      '--filter-expression',
+      'attribute_exists(cli)',
+      '--query',
+      'sort(Items[].k.S)',
+      '--output',
+      'json',
     ]);
     skip(code === 'ENOENT', 'aws is not installed');
     expect(exitCode, stderr).toBe(0);

@@ -41,7 +41,11 @@ function jsonOf(text: string): unknown {
 const nowMs = Date.UTC(2026, 0, 1);
 const signed = await signerOf('local', 'local').sign(
   {
-    ...{ method: 'POST', protocol: 'http:', hostname: 'here', path: '/', body: '{}' },
+    method: 'POST',
+    protocol: 'http:',
+    hostname: 'here',
+    path: '/',
+    body: '{}',
     headers: { host: 'here', 'x-amz-target': 'DynamoDB_20120810.ListTables' },
   },
   { signingDate: new Date(nowMs) },

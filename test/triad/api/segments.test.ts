@@ -11,7 +11,9 @@ const keySchemaWith = (sort: string): object[] => [
   { AttributeName: sort, KeyType: 'RANGE' },
 ];
 const table = {
-  ...{ TableName, BillingMode: 'PAY_PER_REQUEST', KeySchema: keySchemaWith('s') },
+  TableName,
+  BillingMode: 'PAY_PER_REQUEST',
+  KeySchema: keySchemaWith('s'),
   AttributeDefinitions: ['k', 's', 't'].map((AttributeName) => {
     return { AttributeName, AttributeType: 'S' };
   }),

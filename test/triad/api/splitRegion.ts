@@ -68,7 +68,9 @@ export class SplitRegion {
     this.#endpoint = endpoint;
     this.#url = `http://${host}:${port}/`;
     this.#nodes = new NodeControlClient({
-      ...{ region: region.region, wire: securedWire(undefined), clock: realClock },
+      region: region.region,
+      wire: securedWire(undefined),
+      clock: realClock,
     });
     this.#splitter = new Splitter({
       items: new ItemClient(client, sharedGroupCount),
@@ -98,14 +100,12 @@ export class SplitRegion {
     const client = connect(region.region.nodes, sharedGroupCount, { timeoutMs: 30_000 });
     const wake = () => void fetchPage(region.region.control, '/placing').catch(() => undefined);
     const endpoint = await startEndpoint({
-      ...{
-        host,
-        port,
-        client,
-        groups: sharedGroupCount,
-        nowMs: wallMs,
-        warn: (error) => console.log(error),
-      },
+      host,
+      port,
+      client,
+      groups: sharedGroupCount,
+      nowMs: wallMs,
+      warn: (error) => console.log(error),
       ownGroups: { onDemandGroupCount: 1, wake },
     });
     return new SplitRegion(region, client, endpoint, { port, folder: layout.folder });
@@ -158,12 +158,11 @@ export class SplitRegion {
   /** Starts splitting groups automatically at the given size. Returns a function that stops it. */
   startAutoSplit(thresholdBytes: number): () => Promise<void> {
     const autoSplitter = new AutoSplitter({
-      ...{
-        items: new ItemClient(this.#client, sharedGroupCount),
-        splitter: this.#splitter,
-        splitBytes: thresholdBytes,
-      },
-      ...{ clock: realClock, logger: pino({ level: 'silent' }) },
+      items: new ItemClient(this.#client, sharedGroupCount),
+      splitter: this.#splitter,
+      splitBytes: thresholdBytes,
+      clock: realClock,
+      logger: pino({ level: 'silent' }),
     });
     return () => autoSplitter.close();
   }

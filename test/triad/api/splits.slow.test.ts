@@ -60,7 +60,9 @@ it(
       Projection: { ProjectionType: 'ALL' },
     };
     await region.send('CreateTable', {
-      ...{ ...table, TableName: 'songs', GlobalSecondaryIndexes: [index] },
+      ...table,
+      TableName: 'songs',
+      GlobalSecondaryIndexes: [index],
       AttributeDefinitions: [stringAttribute('k'), stringAttribute('owner')],
     });
     const ownerCount = 7;

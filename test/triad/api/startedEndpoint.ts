@@ -71,15 +71,15 @@ export async function startedEndpoint(options: Options = {}): Promise<StartedEnd
         onDemandGroupCount: 2,
         wake: () => void fetchPage(region.region.control, '/placing').catch(() => undefined),
       },
-      ...{
-        host,
-        port: listenPort,
-        client,
-        groups: sharedGroupCount,
-        warn: (error) => warnings.push(error),
-      },
+      host,
+      port: listenPort,
+      client,
+      groups: sharedGroupCount,
+      warn: (error) => warnings.push(error),
       acceptsSse: true,
-      ...{ nowMs: wallMs, admission: { isEnforced: false }, ...options },
+      nowMs: wallMs,
+      admission: { isEnforced: false },
+      ...options,
     });
     endpoints.push(endpoint);
     return `${certificate === undefined ? 'http' : 'https'}://${host}:${listenPort}/`;

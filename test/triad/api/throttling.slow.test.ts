@@ -100,7 +100,9 @@ it('charges an update for the whole item, even if the response does not include 
   await createProvisionedTable('changed', 1);
   await send('PutItem', { TableName: 'changed', Item: itemOf('a', 30_000) });
   const change = {
-    ...{ TableName: 'changed', Key: { k: { S: 'a' } }, ReturnValues: 'UPDATED_NEW' },
+    TableName: 'changed',
+    Key: { k: { S: 'a' } },
+    ReturnValues: 'UPDATED_NEW',
     UpdateExpression: 'SET n = :n',
     ExpressionAttributeValues: { ':n': { N: '1' } },
   };

@@ -15,7 +15,8 @@ afterAll(() => endpoint.close());
 
 const TableName = 'again';
 const table = {
-  ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
+  TableName,
+  BillingMode: 'PAY_PER_REQUEST',
   AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
   KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
 };

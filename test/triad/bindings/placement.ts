@@ -114,7 +114,9 @@ export const placementBinding = defineBinding<World>({
     const known = values.known as unknown as Readonly<Record<string, ReadonlySet<number>>>;
     return {
       record: { table: values.table as State['table'], parts: [rangeStart], groups },
-      ...{ disks: disksOf(known, replicas), replicas, lost: sortedNames(values.lost) },
+      disks: disksOf(known, replicas),
+      replicas,
+      lost: sortedNames(values.lost),
       acked: [...(values.acked as ReadonlySet<number>)],
       ...boundsOf(constants),
     };
@@ -132,12 +134,15 @@ export const placementBinding = defineBinding<World>({
       members: new Set(members),
     }));
     return {
-      ...{ table: record.table, groups, starts: new Set(starts) },
+      table: record.table,
+      groups,
+      starts: new Set(starts),
       known: Object.fromEntries(Object.values(disks).map(({ id, known }) => [id, new Set(known)])),
       replicas: new Set(
         replicas.map((replica) => ({ ...replica, members: new Set(replica.members) })),
       ),
-      ...{ lost: new Set(lost), acked: new Set(acked) },
+      lost: new Set(lost),
+      acked: new Set(acked),
     };
   },
   actions: {

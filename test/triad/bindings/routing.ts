@@ -67,7 +67,9 @@ function decodeOwner({ from, until, ...route }: OwnerValue, bounds: World['bound
 }
 
 const ownerValue = ({ from, until, group, generation }: Owner, bounds: World['bounds']) => ({
-  ...{ group, generation, from: Number(from) },
+  group,
+  generation,
+  from: Number(from),
   until: until === null ? endOf(bounds) : Number(until),
 });
 
@@ -196,7 +198,9 @@ export const routingBinding = defineBinding<World>({
     const first = firstRange(bounds);
     const instances = namesIn(constants.Instances);
     const router: Router = {
-      ...{ state: routing.init, call: undefined, seen: [] },
+      state: routing.init,
+      call: undefined,
+      seen: [],
       read: { from: first.from, group: 0 },
     };
     return {
@@ -204,7 +208,9 @@ export const routingBinding = defineBinding<World>({
       news: instances.map((to) => ({ to, owner: toOwner(first) })),
       memds: Object.fromEntries(instances.map((m) => [m, []])),
       routers: Object.fromEntries(namesIn(constants.Routers).map((r) => [r, router])),
-      ...{ asks: [], acked: Object.fromEntries(bounds.keyHashes.map((p) => [p, 0])), bounds },
+      asks: [],
+      acked: Object.fromEntries(bounds.keyHashes.map((p) => [p, 0])),
+      bounds,
     };
   },
   decode: (values, constants) => {

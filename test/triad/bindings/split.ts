@@ -50,23 +50,24 @@ function initialWorld(constants: Constants): World {
   const keyHashByWrite = constants.PlaceOf as Readonly<Record<string, number>>;
   const initialChild = { serves: false, slot: 0, tokens: [], items: emptyItems({ keyHashes }) };
   return {
-    ...{ initialRange, keyHashes, leaders: constants.Leaders as readonly string[] },
+    initialRange,
+    keyHashes,
+    leaders: constants.Leaders as readonly string[],
     keyHashOf: Object.fromEntries(
       Object.entries(keyHashByWrite).map(([w, p]) => [w, keyHashOf(p)]),
     ),
     reportingReplicas: sortedNames(constants.Telling),
-    ...{
-      log: [],
-      commit: 0,
-      term: 1,
-      isOldLeaseValid: false,
-      oldLeaderCommit: 0,
-      members: sortedNames(constants.First),
-    },
+    log: [],
+    commit: 0,
+    term: 1,
+    isOldLeaseValid: false,
+    oldLeaderCommit: 0,
+    members: sortedNames(constants.First),
     applied: Object.fromEntries(replicas.map((replica) => [replica, 0])),
     forked: Object.fromEntries(children.map((child) => [child, []])),
     child: Object.fromEntries(children.map((child) => [child, initialChild])),
-    ...{ routingTable: learn([], initialRange), observedItems: emptyItems({ keyHashes }) },
+    routingTable: learn([], initialRange),
+    observedItems: emptyItems({ keyHashes }),
   };
 }
 
@@ -74,7 +75,9 @@ const ownerView = (
   { group, from, until, generation }: Omit<Child, 'members'>,
   lastKeyHash: number,
 ) => ({
-  ...{ group: nameOf(group), from: numberOf(from), generation },
+  group: nameOf(group),
+  from: numberOf(from),
+  generation,
   until: until === null ? lastKeyHash + 1 : numberOf(until),
 });
 
@@ -149,18 +152,17 @@ export const splitBinding = defineBinding<World>({
       return { group: nameOf(group), generation };
     });
     return {
-      ...{
-        log: logView(world),
-        commit,
-        term,
-        leased: isOldLeaseValid,
-        limit: oldLeaderCommit,
-        applied,
-      },
+      log: logView(world),
+      commit,
+      term,
+      leased: isOldLeaseValid,
+      limit: oldLeaderCommit,
+      applied,
       members: new Set(members),
       forked: byName(forked, (replicas) => new Set(replicas)),
       child: byName(child, (state) => childView(world, state)),
-      ...{ known: owners, shown: itemsView(world, observedItems) },
+      known: owners,
+      shown: itemsView(world, observedItems),
     };
   },
   choices: { Split: ({ members }, _, constants) => [members, sortedNames(constants.First)] },

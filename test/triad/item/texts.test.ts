@@ -55,9 +55,19 @@ describe('an item', () => {
 
 describe('the stored format', () => {
   const json = {
-    ...{ s: { S: 'ä' }, e: { S: '' }, n: { N: '-12.5' }, z: { N: '0' }, b: { B: 'AP8=' } },
-    ...{ t: { BOOL: true }, f: { BOOL: false }, null: { NULL: true }, ss: { SS: ['x', ''] } },
-    ...{ ns: { NS: ['1', '1000'] }, bs: { BS: ['AA=='] }, l: { L: [{ S: 'x' }] }, m: { M: {} } },
+    s: { S: 'ä' },
+    e: { S: '' },
+    n: { N: '-12.5' },
+    z: { N: '0' },
+    b: { B: 'AP8=' },
+    t: { BOOL: true },
+    f: { BOOL: false },
+    null: { NULL: true },
+    ss: { SS: ['x', ''] },
+    ns: { NS: ['1', '1000'] },
+    bs: { BS: ['AA=='] },
+    l: { L: [{ S: 'x' }] },
+    m: { M: {} },
   };
   const text =
     'd:1:ss1:ä1:ee1:nn-125e5l;1:zn;1:bb2:\u0000\u00ff1:tt1:ff4:nullz2:ssS2:1:x0:' +

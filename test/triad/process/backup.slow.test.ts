@@ -45,7 +45,11 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 async function withRegion(folder: string, work: (client: Client) => Promise<void>) {
   const dev = await startInProcessRegion({
-    ...{ folder, groups, controlPort, inMemory: false, leaseMs: 1_000 },
+    folder,
+    groups,
+    controlPort,
+    inMemory: false,
+    leaseMs: 1_000,
     logger: pino({ level: 'silent' }),
   });
   const client = connect(dev.region.nodes, groups, { timeoutMs: 30_000 });

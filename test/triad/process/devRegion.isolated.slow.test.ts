@@ -38,7 +38,12 @@ async function startFakeRegion() {
   const logger = pino({ level: 'silent' });
   const warn = vi.spyOn(logger, 'warn');
   const dev = await startDevRegion({
-    ...{ folder, groups: 1, inMemory: true, controlPort, logger, launch },
+    folder,
+    groups: 1,
+    inMemory: true,
+    controlPort,
+    logger,
+    launch,
     endpoint: { port, auth: false },
     program: ['unused'],
   });

@@ -99,8 +99,11 @@ describe('a region', () => {
     // A client that skips the size check loses its connection, and no node crashes.
     const { id, address } = region.nodes[0]!;
     const link = new NodeLink({
-      ...{ id, address, region: region.region },
-      ...{ wire: realWire, clock: realClock },
+      id,
+      address,
+      region: region.region,
+      wire: realWire,
+      clock: realClock,
     });
     const op = { kind: 'put', token: 't', value: 'v'.repeat(10 * valueBytesMax) } as const;
     expect(await link.ask({ group: 1, key: 'k', op }, limitMs)).toBe('unanswered');

@@ -91,7 +91,8 @@ it('creates a table, writes and queries its items, and deletes it', { tags: 'ful
   const TableName = 'music';
   await client.send(
     new CreateTableCommand({
-      ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
+      TableName,
+      BillingMode: 'PAY_PER_REQUEST',
       AttributeDefinitions: [
         { AttributeName: 'artist', AttributeType: 'S' },
         { AttributeName: 'year', AttributeType: 'N' },
@@ -110,21 +111,27 @@ it('creates a table, writes and queries its items, and deletes it', { tags: 'ful
   const Key = itemOf(1964);
   const cover = new Uint8Array([0, 127, 255]);
   const update = new UpdateItemCommand({
-    ...{ TableName, Key, UpdateExpression: 'SET cover = :c ADD plays :one' },
+    TableName,
+    Key,
+    UpdateExpression: 'SET cover = :c ADD plays :one',
     ExpressionAttributeValues: { ':c': { B: cover }, ':one': { N: '1' } },
   });
   await Promise.all(Array.from({ length: 10 }, () => client.send(update)));
   const { Item } = await client.send(new GetItemCommand({ TableName, Key, ConsistentRead: true }));
   expect(Item).toEqual({ ...Key, cover: { B: cover }, plays: { N: '10' } });
   const conditionalPut = new PutItemCommand({
-    ...{ TableName, Item: Key, ConditionExpression: 'attribute_not_exists(artist)' },
+    TableName,
+    Item: Key,
+    ConditionExpression: 'attribute_not_exists(artist)',
   });
   await expect(client.send(conditionalPut)).rejects.toThrow(ConditionalCheckFailedException);
   const foundYears: string[] = [];
   const pages = paginateQuery(
     { client, pageSize: 4 },
     {
-      ...{ TableName, ConsistentRead: true, ScanIndexForward: false },
+      TableName,
+      ConsistentRead: true,
+      ScanIndexForward: false,
       KeyConditionExpression: 'artist = :a AND #y > :y',
       ExpressionAttributeNames: { '#y': 'year' },
       ExpressionAttributeValues: { ':a': { S: 'Nina Simone' }, ':y': { N: '1970' } },

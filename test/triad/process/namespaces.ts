@@ -5,8 +5,16 @@ import { spawnSync } from 'node:child_process';
  * A command prefix. The new namespace has its loopback interface up, and shares no ports with ours.
  */
 export const isolationPrefix: readonly string[] = [
-  ...['unshare', '--pid', '--fork', '--kill-child', '--mount-proc', '--net'],
-  ...['sh', '-c', 'ip link set lo up && exec "$@"', 'sh'],
+  'unshare',
+  '--pid',
+  '--fork',
+  '--kill-child',
+  '--mount-proc',
+  '--net',
+  'sh',
+  '-c',
+  'ip link set lo up && exec "$@"',
+  'sh',
 ];
 
 /** Creating namespaces requires root and kernel support. */

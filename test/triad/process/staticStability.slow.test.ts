@@ -27,7 +27,11 @@ beforeAll(async () => {
   const [controlPort = 0, port = 0] = await freePorts(2, host);
   url = `http://${host}:${port}/`;
   region = await startDevRegion({
-    ...{ folder, groups: 1, inMemory: true, controlPort, hasMetadata: true },
+    folder,
+    groups: 1,
+    inMemory: true,
+    controlPort,
+    hasMetadata: true,
     endpoint: { port, auth: true },
     logger: pino({ level: 'silent' }),
     program: [process.execPath, join(import.meta.dirname, '../../../dist/src/main.js')],

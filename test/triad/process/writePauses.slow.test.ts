@@ -12,8 +12,13 @@ const put = (
   fromMs: number,
   untilMs: number,
 ): Operation => ({
-  ...{ process: `${fromMs}`, op: 'put', key, value: fromMs, status },
-  ...{ invoke: fromMs * 1_000, return: status === 'info' ? null : untilMs * 1_000 },
+  process: `${fromMs}`,
+  op: 'put',
+  key,
+  value: fromMs,
+  status,
+  invoke: fromMs * 1_000,
+  return: status === 'info' ? null : untilMs * 1_000,
 });
 
 it.each(['info', 'fail'] as const)(

@@ -183,13 +183,24 @@ it.skipIf(!hasJava)(
     // The only member, q, has inherited one slot from a split. r is in no epoch.
     const [member, replicas] = [new Set(['q']), new Set(['q', 'r'])];
     const constants = {
-      ...{ Replica: replicas, Storage: replicas, InitialMembers: member, Leader: 'q' },
-      ...{ Ballot: new Set([11]), Rounds: 10, Owner: new Map([[11, 'q']]), Inherited: ['noop'] },
-      ...{ CrashLimit: 1, Batch: 1, Known: new Set([0]) },
+      Replica: replicas,
+      Storage: replicas,
+      InitialMembers: member,
+      Leader: 'q',
+      Ballot: new Set([11]),
+      Rounds: 10,
+      Owner: new Map([[11, 'q']]),
+      Inherited: ['noop'],
+      CrashLimit: 1,
+      Batch: 1,
+      Known: new Set([0]),
     };
     const step = (action: string, args: ModelStep['args'], changed = {}): ModelStep => ({
-      ...{ action, args: { r: 'r', ...args }, changed },
-      ...{ partial: true, source: '' },
+      action,
+      args: { r: 'r', ...args },
+      changed,
+      partial: true,
+      source: '',
     });
     const copy = step('Copy', { q: 'q' }, { log: change().put(['r'], ['noop']) });
     const crash = [

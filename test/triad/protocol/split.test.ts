@@ -45,7 +45,10 @@ describe('Split', () => {
   it('links each group to the next, so that every key hash can be found', () => {
     const { parent, child } = lowerHalfSplit;
     expect(parent.child).toEqual({
-      ...{ group: 3, from: 'G', until: 'M', generation: 3 },
+      group: 3,
+      from: 'G',
+      until: 'M',
+      generation: 3,
       members,
     });
     expect(child.child).toEqual(lowerHalf.child);

@@ -36,7 +36,7 @@ it('deletes a table and reports its groups as gone despite decommissioned nodes'
       described.error,
       await readError(fixture, droppedGroup),
       await readError(fixture, unknownGroup),
-    ]).toEqual([...['ResourceNotFound', 'GroupGone', 'Unavailable']]);
+    ]).toEqual(['ResourceNotFound', 'GroupGone', 'Unavailable']);
   };
   return withRegionFixture(work, undefined, 1, times);
 });

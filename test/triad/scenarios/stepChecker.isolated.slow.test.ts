@@ -77,8 +77,13 @@ const writeCommand = { kind: 'write', call: 'c1', key: 'k', value: 'new' } as co
 /** A leader that has committed one write, and holds lease grants from a quorum until 500 ms. */
 const leaderState: State = {
   ...initialState,
-  ...{ promised: ballot, logBallot: ballot, ballot, phase: 'leader', commit: 1 },
-  ...{ log: CommandLog.of([writeCommand]), held: { 'n1-1': 500, 'n2-1': 500 } },
+  promised: ballot,
+  logBallot: ballot,
+  ballot,
+  phase: 'leader',
+  commit: 1,
+  log: CommandLog.of([writeCommand]),
+  held: { 'n1-1': 500, 'n2-1': 500 },
 };
 const readArgs = { call: 'c2', key: 'k', nowMs: 0 };
 const noKnownTokens = { slotOf: () => undefined, forgotten: 0 };

@@ -100,15 +100,15 @@ describe('what is written', () => {
     const record = Buffer.alloc(recordBytes(body.length), 0xff);
     const before = { group: 3, kind: 2, slot: 2 ** 40 + 1 };
     const fields = {
-      ...{
-        kind: 1,
-        group: 2,
-        slot: 5,
-        position: 2 ** 33 + 7,
-        durableThrough: 2 ** 33,
-        groupBackDistance: 4,
-      },
-      ...{ previousOwner: before, previousHeaderSum: 0x0102_0304, bodySum: sum },
+      kind: 1,
+      group: 2,
+      slot: 5,
+      position: 2 ** 33 + 7,
+      durableThrough: 2 ** 33,
+      groupBackDistance: 4,
+      previousOwner: before,
+      previousHeaderSum: 0x0102_0304,
+      bodySum: sum,
     };
     writeRecord(record, 0, { fields, body, salt: 0xdead_beef });
     const log = '000102030405060708090a0b0c0d0e0f';

@@ -17,7 +17,11 @@ import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 import { readWhole, replaceFile } from '../../../src/storage/wholeFile.ts';
 
 const identity: Identity = {
-  ...{ region: 'shop', node: 'n1', history: newHistoryId(), placement: 'crc32', grantMs: 2_100 },
+  region: 'shop',
+  node: 'n1',
+  history: newHistoryId(),
+  placement: 'crc32',
+  grantMs: 2_100,
   groups: ['n1-1 on n1 (storage)'],
 };
 
@@ -43,8 +47,12 @@ const goldenFiles = {
 describe('the identity of a data directory', () => {
   it('is readable in every released format', async () => {
     const formatOneIdentity = {
-      ...{ region: 'shop', node: 'n1', history: '0123456789abcdef01234567' },
-      ...{ groups: ['n1-1 on n1 (storage)'], placement: 'crc32', grantMs: 2_100 },
+      region: 'shop',
+      node: 'n1',
+      history: '0123456789abcdef01234567',
+      groups: ['n1-1 on n1 (storage)'],
+      placement: 'crc32',
+      grantMs: 2_100,
     };
     // `bears` records that the directory has hosted a group that was created at runtime.
     const formatTwoIdentity = { ...formatOneIdentity, disk: '0123456789ab', bears: true };

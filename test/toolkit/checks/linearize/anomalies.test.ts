@@ -16,10 +16,14 @@ function txn(text: string, span: [number, number] = [0, 100], status: Status = '
     return [kind, key, value === '-' ? null : Number(value)] as const;
   });
   return {
-    ...{ process: text, op: 'txn', key: null, status },
+    process: text,
+    op: 'txn',
+    key: null,
+    status,
     value: parts.map(([kind, key, value]) => [kind, key, kind === 'r' ? null : value]),
     result: parts.filter(([kind]) => kind === 'r').map(([, , value]) => value),
-    ...{ invoke: span[0], return: span[1] },
+    invoke: span[0],
+    return: span[1],
   };
 }
 

@@ -18,7 +18,12 @@ type Row = [process: number, op: 'get' | 'put', key: string, value: unknown];
 /** Builds a history of non-overlapping operations. The value of a get is its result. */
 function sequentialHistory(...rows: Row[]): Operation[] {
   return rows.map(([process, op, key, value], at) => ({
-    ...{ process, op, key, status: 'ok' as const, invoke: 2 * at, return: 2 * at + 1 },
+    process,
+    op,
+    key,
+    status: 'ok' as const,
+    invoke: 2 * at,
+    return: 2 * at + 1,
     ...(op === 'get' ? { value: null, result: value } : { value, result: null }),
   }));
 }

@@ -79,8 +79,14 @@ describe('search optimizations', () => {
 
   it('appends that are never read are interchangeable, whatever their values', () => {
     const append = (process: number): Operation => ({
-      ...{ process, op: 'append', key: 'k', value: `x${process};`, result: null },
-      ...{ invoke: 0, return: 100, status: 'ok' },
+      process,
+      op: 'append',
+      key: 'k',
+      value: `x${process};`,
+      result: null,
+      invoke: 0,
+      return: 100,
+      status: 'ok',
     });
     const appends = Array.from({ length: 30 }, (_, process) => append(process));
     // Without symmetry reduction there are 2^30 subsets of appends. The get is illegal after each
@@ -89,7 +95,8 @@ describe('search optimizations', () => {
     const laterRead: Operation = { ...read, process: 98, invoke: 101, return: 102 };
 
     const result = searchLinearizable([...appends, read, laterRead], kv, {
-      ...{ maxSteps: 10_000, explainMs: 0 },
+      maxSteps: 10_000,
+      explainMs: 0,
       switches: { staleReads: false, uniqueValues: false },
     });
 

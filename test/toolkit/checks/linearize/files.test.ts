@@ -26,7 +26,13 @@ async function read(text: string, options: ReadOptions = {}, chunkBytes = 7): Pr
 }
 
 const put = {
-  ...{ process: 1, op: 'put', key: 'k', value: 'ä', result: null, invoke: 0, return: 1 },
+  process: 1,
+  op: 'put',
+  key: 'k',
+  value: 'ä',
+  result: null,
+  invoke: 0,
+  return: 1,
   status: 'ok',
 };
 const jsonLines = (...all: unknown[]): string =>

@@ -55,9 +55,12 @@ const registerJsonEvents = (seen: unknown) => [
 /** A put at revision 2, and a read that reports `revision` as the key's last modification. */
 const etcdOperations = (revision: number) => [
   {
-    ...{ ClientId: 1, Call: 10, Return: 20 },
+    ClientId: 1,
+    Call: 10,
+    Return: 20,
     Input: {
-      ...{ Type: 'txn', Range: null },
+      Type: 'txn',
+      Range: null,
       Txn: {
         Conditions: null,
         OperationsOnSuccess: [
@@ -68,7 +71,9 @@ const etcdOperations = (revision: number) => [
     Output: { Txn: { Failure: false, Results: [{ KVs: null, Deleted: 0 }] }, Revision: 2 },
   },
   {
-    ...{ ClientId: 2, Call: 30, Return: 40 },
+    ClientId: 2,
+    Call: 30,
+    Return: 40,
     Input: { Type: 'range', Range: { Start: 'a', End: '', Limit: 0, Revision: 0 } },
     Output: {
       Range: { KVs: [{ Key: 'a', Value: { Value: '7' }, ModRevision: revision }], Count: 1 },
@@ -256,7 +261,7 @@ describe('histories from other programs, detected by content', () => {
     const transactionWithResults = (results: readonly object[]): string => {
       const Txn = { Conditions: [{ Key: 'a', ExpectedRevision: 9 }], OperationsOnFailure: null };
       const Output = { Txn: { Failure: true, Results: results }, Revision: 1 };
-      return JSON.stringify({ ...{ Call: 1, Return: 2 }, Input: { Type: 'txn', Txn }, Output });
+      return JSON.stringify({ Call: 1, Return: 2, Input: { Type: 'txn', Txn }, Output });
     };
 
     expect((await check('x', transactionWithResults([]))).verdict).toBe('ok');

@@ -108,8 +108,14 @@ function startOperation(
         ? nextValue()
         : null;
   const operation: Operation = {
-    ...{ process, op, key: random(shape.keys), invoke, return: null, result: null },
-    ...{ value: op === 'append' ? valueOf(random(shape.values)) : value, status: 'info' },
+    process,
+    op,
+    key: random(shape.keys),
+    invoke,
+    return: null,
+    result: null,
+    value: op === 'append' ? valueOf(random(shape.values)) : value,
+    status: 'info',
   };
   const historyIndex = history.push(operation) - 1;
   return { operation, historyIndex, applied: false, fails: random(100) < shape.fail, result: null };

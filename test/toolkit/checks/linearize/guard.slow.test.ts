@@ -18,9 +18,9 @@ const folder = mkdtempSync(join(tmpdir(), 'bisim-models-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const history: Operation[] = [
-  { ...{ process: 1, op: 'push', value: 1, invoke: 0, return: 1 }, status: 'ok' },
-  { ...{ process: 1, op: 'push', value: 2, invoke: 2, return: 3 }, status: 'ok' },
-  { ...{ process: 1, op: 'pop', result: 2, invoke: 4, return: 5 }, status: 'ok' },
+  { process: 1, op: 'push', value: 1, invoke: 0, return: 1, status: 'ok' },
+  { process: 1, op: 'push', value: 2, invoke: 2, return: 3, status: 'ok' },
+  { process: 1, op: 'pop', result: 2, invoke: 4, return: 5, status: 'ok' },
 ];
 
 const stack: Model = {

@@ -22,7 +22,13 @@ type Row = [op: string, value: unknown, result: unknown, invoke: number, end: nu
 /** Builds operations on key k, each from a different process. */
 function operationsOf(...rows: Row[]): Operation[] {
   return rows.map(([op, value, result, invoke, end], process) => ({
-    ...{ process, op, key: 'k', value, result, invoke, return: end },
+    process,
+    op,
+    key: 'k',
+    value,
+    result,
+    invoke,
+    return: end,
     status: end === null ? 'info' : 'ok',
   }));
 }
@@ -183,8 +189,14 @@ describe('the explanation of a violation', () => {
 
   it('shows the longest legal prefix and why no operation can extend it', () => {
     const casBy = (process: number): Operation => ({
-      ...{ process, op: 'cas', key: 'k', value: ['a', 'b'], result: true, status: 'ok' },
-      ...{ invoke: 10, return: 20 },
+      process,
+      op: 'cas',
+      key: 'k',
+      value: ['a', 'b'],
+      result: true,
+      status: 'ok',
+      invoke: 10,
+      return: 20,
     });
     const sameCasTwice = [...operationsOf(['put', 'a', null, 0, 1]), casBy(8), casBy(9)];
 

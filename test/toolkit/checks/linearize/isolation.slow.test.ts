@@ -23,10 +23,14 @@ import { isLong, seedOfTier } from '../../../tier.ts';
  */
 function txn(id: number, parts: Part[], [invoke, end]: [number, number]): Operation {
   return {
-    ...{ process: id, op: 'txn', key: null, status: 'ok' as const },
+    process: id,
+    op: 'txn',
+    key: null,
+    status: 'ok' as const,
     value: parts.map(([kind, key, value]) => [kind, key, kind === 'r' ? null : value]),
     result: parts.filter(([kind]) => kind === 'r').map(([, , value]) => value),
-    ...{ invoke, return: end },
+    invoke,
+    return: end,
   };
 }
 

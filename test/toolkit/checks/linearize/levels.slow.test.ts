@@ -44,12 +44,13 @@ function randomHistory(random: Random): Operation[] {
     const end = invoke + 1 + random(20);
     clocks[process] = end;
     return {
-      ...{ process: status === 'info' ? `lost ${id}` : process, op: 'txn', key: null, value },
-      ...{
-        result: status === 'ok' ? pickReadResults(value, written, random) : null,
-        status,
-        invoke,
-      },
+      process: status === 'info' ? `lost ${id}` : process,
+      op: 'txn',
+      key: null,
+      value,
+      result: status === 'ok' ? pickReadResults(value, written, random) : null,
+      status,
+      invoke,
       return: status === 'info' ? null : end,
     };
   });

@@ -22,12 +22,15 @@ export interface PlantedHistory {
 export function plantWrongRead(random: Random): PlantedHistory | undefined {
   const history = generate(
     {
-      ...{ clients: 2 + random(10), operations: [20, 60, 200][random(3)] as number, keys: 1 },
-      ...{
-        values: 2 + random(5),
-        kinds: operationMixes[random(operationMixes.length)] as string[],
-      },
-      ...{ info: [0, 2, 5][random(3)] as number, fail: 0, ties: 10, unique: random(4) === 0 },
+      clients: 2 + random(10),
+      operations: [20, 60, 200][random(3)] as number,
+      keys: 1,
+      values: 2 + random(5),
+      kinds: operationMixes[random(operationMixes.length)] as string[],
+      info: [0, 2, 5][random(3)] as number,
+      fail: 0,
+      ties: 10,
+      unique: random(4) === 0,
     },
     random,
   );

@@ -379,15 +379,11 @@ describe('histories from third-party recorders', () => {
     const events = (secondIncrementResult: unknown): string =>
       JSON.stringify(
         [
-          ...[
-            eventPair('get', null),
-            eventPair('set', 1000),
-            eventPair('incr', 1001).with(0, invokeEvent('incr')),
-          ],
-          ...[
-            eventPair('incr', secondIncrementResult).with(0, invokeEvent('incr')),
-            eventPair('get', '1002').with(0, invokeEvent('get')),
-          ],
+          eventPair('get', null),
+          eventPair('set', 1000),
+          eventPair('incr', 1001).with(0, invokeEvent('incr')),
+          eventPair('incr', secondIncrementResult).with(0, invokeEvent('incr')),
+          eventPair('get', '1002').with(0, invokeEvent('get')),
         ].flatMap((pair) => pair.map((event) => ({ ...(event as object), key: 'k' }))),
       );
     const model = 'numbers';

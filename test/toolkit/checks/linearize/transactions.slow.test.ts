@@ -18,10 +18,14 @@ type Part = [kind: 'r' | 'w', key: string, value: unknown];
  */
 function txn(parts: Part[], span: [number, number] = [0, 100], status: Status = 'ok'): Operation {
   return {
-    ...{ process: `p${span[0]}-${JSON.stringify(parts)}`, op: 'txn', key: null, status },
+    process: `p${span[0]}-${JSON.stringify(parts)}`,
+    op: 'txn',
+    key: null,
+    status,
     value: parts.map(([kind, key, value]) => [kind, key, kind === 'r' ? null : value]),
     result: parts.filter(([kind]) => kind === 'r').map(([, , value]) => value),
-    ...{ invoke: span[0], return: status === 'info' ? null : span[1] },
+    invoke: span[0],
+    return: status === 'info' ? null : span[1],
   };
 }
 

@@ -29,12 +29,10 @@ async function verdictOf(flip: (redis: Redis) => Promise<number>, options?: Inte
     next: ({ value }) => [{ value: 1 - Number(value), copy: 1 - Number(value) }],
   });
   const binding: RunningBinding<Subject> = {
-    ...{
-      name: 'flip',
-      spec: 'Flip.tla',
-      deterministic: true,
-      overlap: { strict: true, faults: 0 },
-    },
+    name: 'flip',
+    spec: 'Flip.tla',
+    deterministic: true,
+    overlap: { strict: true, faults: 0 },
     start(_constants, _initial, runtime) {
       const direct = new Redis();
       return { direct, redis: runtime.interleave(direct, options), copy: 0 };

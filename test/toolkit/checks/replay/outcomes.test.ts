@@ -58,7 +58,9 @@ function deskBinding(createDesk: () => Desk): RunningBinding<Desk> {
     return true;
   };
   return {
-    ...{ name: 'desk', spec: 'Desk.tla', start: createDesk },
+    name: 'desk',
+    spec: 'Desk.tla',
+    start: createDesk,
     actions: { Accept: request, Refuse: request, Leave: leave },
     observe: ({ client, refused }) => ({ client, refused }),
   };

@@ -424,7 +424,9 @@ describe('a ticket', () => {
     return undefined;
   };
   const ticketBinding = (overlap: RunningBinding<unknown>['overlap'] & object) => ({
-    ...{ name: 'ticket', spec: 'Ticket.tla', overlap },
+    name: 'ticket',
+    spec: 'Ticket.tla',
+    overlap,
     start: () => ({ used: false }),
     actions: { Redeem: useTicket(), Cancel: useTicket() },
     observe: ({ used }: { used: boolean }) => ({ used }),

@@ -20,7 +20,10 @@ function runThreads(scheduler: Scheduler, lengths: Record<string, number>): stri
     const [fallback, ...others] = ready
       .toSorted((a, b) => Number(b === current) - Number(a === current))
       .map((name) => ({
-        ...{ id: `${name}${stepsOf(name)}`, actor: name, kind: name, rank: 1 },
+        id: `${name}${stepsOf(name)}`,
+        actor: name,
+        kind: name,
+        rank: 1,
         cost: { ...noCost, preemptions: Number(current !== undefined && name !== current) },
       }));
     const choice = scheduler.pick({ fallback, alternatives: () => others });

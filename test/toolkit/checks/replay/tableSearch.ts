@@ -49,7 +49,9 @@ export function search(
     ]),
   );
   const binding: RunningBinding<Subject> = {
-    ...{ name: 'subject', spec: 'Spec.tla', deterministic: true },
+    name: 'subject',
+    spec: 'Spec.tla',
+    deterministic: true,
     start(_constants, initial, runtime) {
       const table = new Table({ ...initial } as Row);
       return { table, db: runtime.interleave(table), runtime, memory: {} };

@@ -36,8 +36,13 @@ function counterGraph(variant: { crashes?: boolean; choosesHidden?: boolean } = 
 const Inc = (s: Counter): Counter | undefined => (s.n < 2 ? { ...s, n: s.n + 1 } : undefined);
 const Reset = (s: Counter): Counter | undefined => (s.n === 2 ? { ...s, n: 0 } : undefined);
 const counterBinding = (overrides: object = {}): AnyBinding => ({
-  ...{ name: 'counter', spec: 'Counter.tla', ignored: ['Crash'], hidden: ['h'] },
-  ...{ init: () => ({ n: 0 }), view: ({ n }: Counter) => ({ n }), actions: { Inc, Reset } },
+  name: 'counter',
+  spec: 'Counter.tla',
+  ignored: ['Crash'],
+  hidden: ['h'],
+  init: () => ({ n: 0 }),
+  view: ({ n }: Counter) => ({ n }),
+  actions: { Inc, Reset },
   ...overrides,
 });
 const options = {

@@ -36,7 +36,11 @@ export const cfgText = (cfg = ''): string => `INIT Init\nNEXT Next\nINVARIANT Go
  */
 export async function valuesByTlc({ module, cfg }: ExpressionModel): Promise<readonly Value[]> {
   const result = await runTlc({
-    ...{ module, cfg: cfgText(cfg), timeoutMs: 120_000, memoryMb: 512, tiny: true },
+    module,
+    cfg: cfgText(cfg),
+    timeoutMs: 120_000,
+    memoryMb: 512,
+    tiny: true,
   });
   const table = new ValueTable();
   const trace = result.trace ?? [];

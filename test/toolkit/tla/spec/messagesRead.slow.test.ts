@@ -102,7 +102,11 @@ it('draws arrows to steps that read a message without removing it', { tags: 'ful
   );
   const { steps } = counterexamples![0]!;
   expect(steps.map(({ received }) => received)).toEqual([
-    ...[undefined, undefined, undefined, [preparedRm2], undefined],
+    undefined,
+    undefined,
+    undefined,
+    [preparedRm2],
+    undefined,
     ['[type |-> "abort"]'],
   ]);
   // The diagram has one lane per process, and an arrow from the step that sent a message to the

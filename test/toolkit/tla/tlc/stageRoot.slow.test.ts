@@ -50,8 +50,14 @@ describe('negative numbers and ranges in a cfg', () => {
     { tags: 'full', timeout: 120_000 },
     async () => {
       const expressions = [
-        ...['N', 'Span', 'Empty', 'Mixed = {-1, None}', 'Nested', 'Defined'],
-        ...['CHOOSE s \\in {"a", "z"} : TRUE', 'Words'],
+        'N',
+        'Span',
+        'Empty',
+        'Mixed = {-1, None}',
+        'Nested',
+        'Defined',
+        'CHOOSE s \\in {"a", "z"} : TRUE',
+        'Words',
       ];
       const definitions = 'CONSTANTS N, Span, Empty, Mixed, None, Nested, Words\nDefined == 5';
       const cfg = `CONSTANTS N=-1, Span = -2..1 Empty = 3..2 Mixed = {None, -1} None = None
@@ -72,7 +78,9 @@ describe('negative numbers and ranges in a cfg', () => {
       const body =
         "CONSTANT S\nVARIABLE x\nInit == x = 0\nSet(v) == x' = v\nNext == \\E v \\in S : Set(v)";
       const { graph } = await searchWithOutput({
-        ...{ timeoutMs: 60_000, memoryMb: 256, tiny: true },
+        timeoutMs: 60_000,
+        memoryMb: 256,
+        tiny: true,
         module: await writeModule('Signed', body),
         cfg: 'INIT Init NEXT Next CONSTANT S = -1..0',
       });
@@ -136,7 +144,11 @@ Goes == TRUE`;
     async (name, counter) => {
       const module = await writeModule(name, body(counter));
       const { traces = [] } = await searchWithOutput({
-        ...{ module, cfg: cfgText(), timeoutMs: 60_000, memoryMb: 256, tiny: true },
+        module,
+        cfg: cfgText(),
+        timeoutMs: 60_000,
+        memoryMb: 256,
+        tiny: true,
         mode: { simulate: { num: 1, depth: 5, seed: 1 } },
       });
       const { values, states, variables, length } = traces[0]!;

@@ -75,8 +75,17 @@ describe.skipIf(!hasJava)('bisim check', () => {
     { tags: 'full' },
     async () => {
       const { exitCode, stdout } = await runProcess(
-        ...['check', model, '--config', passingCfg, '--config', 'specs/Bad.cfg', '--json'],
-        ...['--save', 'kept', '--reporter', 'html=both.html'],
+        'check',
+        model,
+        '--config',
+        passingCfg,
+        '--config',
+        'specs/Bad.cfg',
+        '--json',
+        '--save',
+        'kept',
+        '--reporter',
+        'html=both.html',
       );
       const report = checkReportSchema.parse(JSON.parse(stdout));
       expect(exitCode).toBe(1);
@@ -176,7 +185,14 @@ describe.skipIf(!hasJava)('bisim simulate', () => {
     async () => {
       const flags = ['--num', '3', '--depth', '5', '--seed', '7'];
       const files = await run(
-        ...['simulate', model, '--config', passingCfg, ...flags, '--out', 'one', '--json'],
+        'simulate',
+        model,
+        '--config',
+        passingCfg,
+        ...flags,
+        '--out',
+        'one',
+        '--json',
       );
       const report = simulateReportSchema.parse(JSON.parse(files.stdout));
       expect([files.exitCode, report.behaviours, report.files.length]).toEqual([0, 3, 3]);

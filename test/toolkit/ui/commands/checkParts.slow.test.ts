@@ -35,8 +35,12 @@ const sample = (
   queue: number,
   overrides: Partial<ProgressSample> = {},
 ): ProgressSample => ({
-  ...{ phase: 'search', depth: 9, generated: at * 1000, distinct: at * 100 },
-  ...{ at, queue },
+  phase: 'search',
+  depth: 9,
+  generated: at * 1000,
+  distinct: at * 100,
+  at,
+  queue,
   ...overrides,
 });
 

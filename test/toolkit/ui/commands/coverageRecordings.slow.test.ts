@@ -51,7 +51,12 @@ function eventOf(edge: number, before: number, line: number): RecordedEvent {
     { kind: 'is', value },
   ]);
   return {
-    ...{ file: 'f', line, clock: line, process: 'p', actions: [action], partial: false },
+    file: 'f',
+    line,
+    clock: line,
+    process: 'p',
+    actions: [action],
+    partial: false,
     args: [new Map(parametersByAction[action]!.map((name, i) => [name, args[i]!]))],
     changed: new Map(changes),
   };
@@ -142,7 +147,8 @@ describe('a recording on the state graph', () => {
     const partialUpdate = (
       ...items: (RecordedChange & { kind: 'parts' })['parts']
     ): RecordedChange => ({
-      ...{ kind: 'parts', parts: items },
+      kind: 'parts',
+      parts: items,
     });
     const add = (bal: number) =>
       partialUpdate({ path: [], kind: 'add', value: new Set([proposeMessage(bal)]) });

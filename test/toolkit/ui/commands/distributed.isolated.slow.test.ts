@@ -72,7 +72,11 @@ function search(
 /** The result of a run that produced no output. */
 const emptyResult: TlcResult = {
   ...new TlcReader().finish(0),
-  ...{ jar: '', seconds: 0, exitCode: 0, command: [], traceFiles: [] },
+  jar: '',
+  seconds: 0,
+  exitCode: 0,
+  command: [],
+  traceFiles: [],
 };
 
 /** Process ids of this test's servers or workers. */
@@ -95,7 +99,10 @@ function listenAddressesOf(pid: number): string[] {
 describe('a failure of the server', () => {
   const failure = (message: string, seconds = 15): TlcResult => ({
     ...emptyResult,
-    ...{ verdict: 'error', kind: 'evaluation', message, seconds },
+    verdict: 'error',
+    kind: 'evaluation',
+    message,
+    seconds,
   });
   const race = 'Cannot read the array length because "this.states" is null';
 

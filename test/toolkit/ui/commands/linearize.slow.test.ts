@@ -23,8 +23,13 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const run = (files: string[], overrides: Partial<LinearizeRequest> = {}) =>
   linearize({
-    ...{ files, model: 'kv', consistency: 'linearizable', recover: false, cwd: folder },
-    ...{ signal: new AbortController().signal, ...overrides },
+    files,
+    model: 'kv',
+    consistency: 'linearizable',
+    recover: false,
+    cwd: folder,
+    signal: new AbortController().signal,
+    ...overrides,
   });
 
 function writeFile(name: string, text: string): string {
@@ -33,7 +38,13 @@ function writeFile(name: string, text: string): string {
 }
 
 const put = {
-  ...{ process: 1, op: 'put', key: 'k', value: 'a', result: null, invoke: 0, return: 1 },
+  process: 1,
+  op: 'put',
+  key: 'k',
+  value: 'a',
+  result: null,
+  invoke: 0,
+  return: 1,
   status: 'ok',
 };
 const staleRead = {
@@ -126,18 +137,14 @@ describe('the asynchronous checker', () => {
     const isWrite = index % 2 === 0;
     const value = `v${index - (index % 2)}`;
     return {
-      ...{
-        process: index % 2,
-        op: isWrite ? 'put' : 'get',
-        key: 'k',
-        value: isWrite ? value : null,
-      },
-      ...{
-        result: isWrite ? null : value,
-        invoke: 10 * index,
-        return: 10 * index + 5,
-        status: 'ok',
-      },
+      process: index % 2,
+      op: isWrite ? 'put' : 'get',
+      key: 'k',
+      value: isWrite ? value : null,
+      result: isWrite ? null : value,
+      invoke: 10 * index,
+      return: 10 * index + 5,
+      status: 'ok',
     };
   });
 

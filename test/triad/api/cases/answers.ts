@@ -16,7 +16,9 @@ const capacityCase = (
   CapacityUnits: number,
   table = 'plain',
 ): Case => ({
-  ...{ title, docPage: 'CapacityUnitCalculations', steps },
+  title,
+  docPage: 'CapacityUnitCalculations',
+  steps,
   partialResponse: { ConsumedCapacity: { TableName: table, CapacityUnits } },
 });
 const remove = (extra: object = {}): Step => [
@@ -92,19 +94,22 @@ const capacity: readonly Case[] = [
   ),
   capacityCase('A query that finds nothing costs one unit', [query(returnTotal)], 1, 'numbers'),
   {
-    ...{ title: 'INDEXES also reports the capacity of the table', docPage: 'API_GetItem' },
+    title: 'INDEXES also reports the capacity of the table',
+    docPage: 'API_GetItem',
     steps: [get({ ReturnConsumedCapacity: 'INDEXES' })],
     response: {
       ConsumedCapacity: { TableName: 'plain', CapacityUnits: 1, Table: { CapacityUnits: 1 } },
     },
   },
   {
-    ...{ title: 'NONE reports no consumed capacity', docPage: 'API_GetItem' },
+    title: 'NONE reports no consumed capacity',
+    docPage: 'API_GetItem',
     steps: [get({ ReturnConsumedCapacity: 'NONE' })],
     response: {},
   },
   {
-    ...{ title: 'BatchGetItem rounds each item', docPage: 'CapacityUnitCalculations' },
+    title: 'BatchGetItem rounds each item',
+    docPage: 'CapacityUnitCalculations',
     steps: [
       putNumbered(1, { a: stringOfSize(1500) }),
       putNumbered(2, { a: stringOfSize(6500) }),
@@ -127,7 +132,8 @@ const capacity: readonly Case[] = [
     partialResponse: { ConsumedCapacity: [{ TableName: 'numbers', CapacityUnits: 3 }] },
   },
   {
-    ...{ title: 'BatchWriteItem rounds each item', docPage: 'CapacityUnitCalculations' },
+    title: 'BatchWriteItem rounds each item',
+    docPage: 'CapacityUnitCalculations',
     steps: [
       [
         'BatchWriteItem',
@@ -150,7 +156,8 @@ const capacity: readonly Case[] = [
 ];
 
 const returnValuesCase = (ReturnValues: string, expectedResponse: object): Case => ({
-  ...{ title: `UpdateItem returns ${ReturnValues}`, docPage: 'API_UpdateItem' },
+  title: `UpdateItem returns ${ReturnValues}`,
+  docPage: 'API_UpdateItem',
   steps: [
     put({ a: one, b: one, m: { M: { x: one, y: one } } }),
     update('SET a = :a, m.x = :a REMOVE b', { ':a': two }, { ReturnValues }),
@@ -159,10 +166,8 @@ const returnValuesCase = (ReturnValues: string, expectedResponse: object): Case 
 });
 const oldAttributes = { a: one, b: one, m: { M: { x: one, y: one } } };
 const invalidReturnValuesCase = (step: Step): Case => ({
-  ...{
-    title: `${step[0]} does not recognize any values other than NONE or ALL_OLD`,
-    docPage: `API_${step[0]}`,
-  },
+  title: `${step[0]} does not recognize any values other than NONE or ALL_OLD`,
+  docPage: `API_${step[0]}`,
   steps: [step],
   expectedError: ['ValidationException', 'ReturnValues can only be ALL_OLD or NONE'],
 });
@@ -177,22 +182,26 @@ const returnValues: readonly Case[] = [
     invalidReturnValuesCase(remove({ ReturnValues })),
   ]),
   {
-    ...{ title: 'PutItem with ALL_OLD returns nothing for a new item', docPage: 'API_PutItem' },
+    title: 'PutItem with ALL_OLD returns nothing for a new item',
+    docPage: 'API_PutItem',
     steps: [put({}, { ReturnValues: 'ALL_OLD' })],
     response: {},
   },
   {
-    ...{ title: 'DeleteItem with ALL_OLD returns the deleted item', docPage: 'API_DeleteItem' },
+    title: 'DeleteItem with ALL_OLD returns the deleted item',
+    docPage: 'API_DeleteItem',
     steps: [put({ a: one }), remove({ ReturnValues: 'ALL_OLD' })],
     response: attributes({ a: one }),
   },
   {
-    ...{ title: 'DeleteItem is idempotent', docPage: 'API_DeleteItem' },
+    title: 'DeleteItem is idempotent',
+    docPage: 'API_DeleteItem',
     steps: [put({}), remove(), remove()],
     response: {},
   },
   {
-    ...{ title: 'ReturnValuesOnConditionCheckFailure: ALL_OLD', docPage: 'API_PutItem' },
+    title: 'ReturnValuesOnConditionCheckFailure: ALL_OLD',
+    docPage: 'API_PutItem',
     steps: [
       put({ a: one }),
       put(
@@ -210,7 +219,8 @@ const returnValues: readonly Case[] = [
 
 const queryResult = (...sortKeys: number[]): object => ({
   Items: sortKeys.map((n) => ({ ...key, n: { N: String(n) } })),
-  ...{ Count: sortKeys.length, ScannedCount: sortKeys.length },
+  Count: sortKeys.length,
+  ScannedCount: sortKeys.length,
 });
 const lastEvaluatedKey = (n: number): object => ({
   LastEvaluatedKey: { ...key, n: { N: String(n) } },
@@ -220,40 +230,44 @@ const startKey = (n: number): object => ({ ExclusiveStartKey: { ...key, n: { N: 
 const docPage = 'Query.Pagination';
 const pagination: readonly Case[] = [
   {
-    ...{ title: 'A full page has a LastEvaluatedKey even if no items remain', docPage },
+    title: 'A full page has a LastEvaluatedKey even if no items remain',
+    docPage,
     steps: [...putThreeItems, query({ Limit: 3 })],
     response: { ...queryResult(1, 2, 3), ...lastEvaluatedKey(3) },
   },
   {
-    ...{ title: 'The page after the last item is empty', docPage },
+    title: 'The page after the last item is empty',
+    docPage,
     steps: [...putThreeItems, query({ Limit: 3, ...startKey(3) })],
     response: queryResult(),
   },
   {
-    ...{ title: 'A page that is not full has no LastEvaluatedKey', docPage },
+    title: 'A page that is not full has no LastEvaluatedKey',
+    docPage,
     steps: [...putThreeItems, query({ Limit: 4 })],
     response: queryResult(1, 2, 3),
   },
   {
-    ...{ title: 'Pagination works in descending order', docPage },
+    title: 'Pagination works in descending order',
+    docPage,
     steps: [...putThreeItems, query({ Limit: 1, ScanIndexForward: false, ...startKey(3) })],
     response: { ...queryResult(2), ...lastEvaluatedKey(2) },
   },
   {
-    ...{ title: 'A page can start from a key that does not exist', docPage },
+    title: 'A page can start from a key that does not exist',
+    docPage,
     steps: [...putThreeItems, query(startKey(1.5))],
     response: queryResult(2, 3),
   },
   {
-    ...{
-      title: 'An empty result set and a LastEvaluatedKey if all items were filtered out',
-      docPage: 'API_Query',
-    },
+    title: 'An empty result set and a LastEvaluatedKey if all items were filtered out',
+    docPage: 'API_Query',
     steps: [...putThreeItems, query({ Limit: 2, FilterExpression: 'attribute_exists(a)' })],
     response: { Items: [], Count: 0, ScannedCount: 2, ...lastEvaluatedKey(2) },
   },
   {
-    ...{ title: 'COUNT is paginated too', docPage },
+    title: 'COUNT is paginated too',
+    docPage,
     steps: [...putThreeItems, query({ Limit: 2, Select: 'COUNT' })],
     response: { Count: 2, ScannedCount: 2, ...lastEvaluatedKey(2) },
   },

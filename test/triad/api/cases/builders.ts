@@ -40,7 +40,9 @@ export const putNumbered = (n: string, extra: object = {}): Step => [
 export const queryNumbers = (extra: object = {}): Step => [
   'Query',
   {
-    ...{ TableName: 'numbers', ConsistentRead: true, KeyConditionExpression: 'k = :k' },
+    TableName: 'numbers',
+    ConsistentRead: true,
+    KeyConditionExpression: 'k = :k',
     ExpressionAttributeValues: { ':k': key.k },
     ...extra,
   },

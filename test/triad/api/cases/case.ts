@@ -35,7 +35,10 @@ export const get = (extra: object = {}): Step => [
 export const update = (UpdateExpression: string, values?: object, extra: object = {}): Step => [
   'UpdateItem',
   {
-    ...{ TableName: 'plain', Key: key, UpdateExpression, ReturnValues: 'ALL_NEW' },
+    TableName: 'plain',
+    Key: key,
+    UpdateExpression,
+    ReturnValues: 'ALL_NEW',
     ...(values && { ExpressionAttributeValues: values }),
     ...extra,
   },

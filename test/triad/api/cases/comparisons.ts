@@ -6,16 +6,20 @@ import { attributes, key, put } from './case.ts';
 import type { Case } from './case.ts';
 
 const item = {
-  ...{ s: { S: 'Äpfel' }, n: { N: '-1.50' }, b: { B: 'AP8=' }, t: { BOOL: false } },
-  ...{
-    z: { NULL: true },
-    ss: { SS: ['a', 'b', 'c'] },
-    ns: { NS: ['1', '20'] },
-    bs: { BS: ['AA=='] },
-  },
+  s: { S: 'Äpfel' },
+  n: { N: '-1.50' },
+  b: { B: 'AP8=' },
+  t: { BOOL: false },
+  z: { NULL: true },
+  ss: { SS: ['a', 'b', 'c'] },
+  ns: { NS: ['1', '20'] },
+  bs: { BS: ['AA=='] },
   l: { L: [{ N: '1' }, { S: 'x' }, { L: [{ M: { deep: { S: 'y' } } }] }] },
   m: { M: { one: { N: '1' }, two: { SS: ['a'] }, part2: { M: { k: { BOOL: true } } } } },
-  ...{ e: { S: '' }, same: { S: 'Äpfel' }, zero: { N: '0' }, l0: { L: [] } },
+  e: { S: '' },
+  same: { S: 'Äpfel' },
+  zero: { N: '0' },
+  l0: { L: [] },
 };
 const storedItem = { ...item, n: { N: '-1.5' } };
 
@@ -23,8 +27,16 @@ const storedItem = { ...item, n: { N: '-1.5' } };
 type Row = readonly [condition: string, holds: boolean, value?: object, other?: object];
 /** Each data type, with the attribute of `item` that has it. */
 const types = Object.entries({
-  ...{ S: 's', N: 'n', B: 'b', BOOL: 't', NULL: 'z' },
-  ...{ SS: 'ss', NS: 'ns', BS: 'bs', L: 'l', M: 'm' },
+  S: 's',
+  N: 'n',
+  B: 'b',
+  BOOL: 't',
+  NULL: 'z',
+  SS: 'ss',
+  NS: 'ns',
+  BS: 'bs',
+  L: 'l',
+  M: 'm',
 });
 const valueOf = (name: string): object => item[name as keyof typeof item];
 
@@ -126,7 +138,8 @@ const conditionCases = rows.map((row): Case => {
     ...(Object.keys(values).length > 0 && { ExpressionAttributeValues: values }),
   };
   return {
-    ...{ title: `ConditionExpression: ${describeRow(row)}`, docPage },
+    title: `ConditionExpression: ${describeRow(row)}`,
+    docPage,
     steps: [put(item), put({}, parameters)],
     ...(row[1]
       ? { response: attributes(storedItem) }
@@ -135,13 +148,16 @@ const conditionCases = rows.map((row): Case => {
 });
 
 const filterCases = rows.map((row): Case => ({
-  ...{ title: `FilterExpression: ${describeRow(row)}`, docPage },
+  title: `FilterExpression: ${describeRow(row)}`,
+  docPage,
   steps: [
     put(item),
     [
       'Query',
       {
-        ...{ TableName: 'plain', ConsistentRead: true, Select: 'COUNT' },
+        TableName: 'plain',
+        ConsistentRead: true,
+        Select: 'COUNT',
         KeyConditionExpression: 'k = :key',
         FilterExpression: row[0],
         ExpressionAttributeValues: { ...valuesOf(row), ':key': key.k },

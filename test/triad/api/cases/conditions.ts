@@ -4,8 +4,11 @@ import type { Case } from './case.ts';
 
 const docPage = 'Expressions.OperatorsAndFunctions';
 const item = {
-  ...{ a: { N: '5' }, s: { S: 'Company' }, l: { L: [{ S: 'x' }, { N: '1' }] } },
-  ...{ colours: { SS: ['Red', 'Blue'] }, b: { B: 'AQL/' } },
+  a: { N: '5' },
+  s: { S: 'Company' },
+  l: { L: [{ S: 'x' }, { N: '1' }] },
+  colours: { SS: ['Red', 'Blue'] },
+  b: { B: 'AQL/' },
 };
 
 /** Builds a case that expects a conditional put on `item` to succeed exactly if `holds` is true. */
@@ -15,7 +18,8 @@ const conditionCase = (
   values: object | undefined,
   holds: boolean,
 ): Case => ({
-  ...{ title, docPage },
+  title,
+  docPage,
   steps: [
     put(item),
     put(

@@ -96,17 +96,20 @@ const projections: readonly (readonly [paths: string, found: object])[] = [
 
 export const documents: readonly Case[] = [
   ...validUpdates.map(([before, expression, values, after]): Case => ({
-    ...{ title: describeUpdate(before, expression), docPage },
+    title: describeUpdate(before, expression),
+    docPage,
     steps: [put(before), update(expression, values)],
     response: attributes(after),
   })),
   ...invalidUpdates.map(([before, expression, values, message]): Case => ({
-    ...{ title: `Rejects ${describeUpdate(before, expression)}`, docPage },
+    title: `Rejects ${describeUpdate(before, expression)}`,
+    docPage,
     steps: [put(before), update(expression, values)],
     expectedError: ['ValidationException', message],
   })),
   ...projections.map(([ProjectionExpression, expectedItem]): Case => ({
-    ...{ title: `Projects ${ProjectionExpression}`, docPage: 'Expressions.ProjectionExpressions' },
+    title: `Projects ${ProjectionExpression}`,
+    docPage: 'Expressions.ProjectionExpressions',
     steps: [
       put({ a: M({ b: L(1, 2), c: N(3) }), l: L(1, 2, 3), 'x.y': N(1) }),
       get({
@@ -119,15 +122,14 @@ export const documents: readonly Case[] = [
     response: { Item: expectedItem },
   })),
   {
-    ...{
-      title: 'An update that only removes attributes does not create an item',
-      docPage: 'API_UpdateItem',
-    },
+    title: 'An update that only removes attributes does not create an item',
+    docPage: 'API_UpdateItem',
     steps: [update('REMOVE a'), get()],
     response: {},
   },
   {
-    ...{ title: 'An update creates the item if it does not exist', docPage: 'API_UpdateItem' },
+    title: 'An update creates the item if it does not exist',
+    docPage: 'API_UpdateItem',
     steps: [update('ADD a :a', { ':a': N(1) }), get()],
     response: { Item: { ...key, a: N(1) } },
   },

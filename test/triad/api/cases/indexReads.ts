@@ -14,7 +14,8 @@ const index = (IndexName: string, keys: readonly string[], ProjectionType: strin
 
 export const sharedGlobalIndexTables = [
   {
-    ...{ TableName: 'with-global', BillingMode: 'PAY_PER_REQUEST' },
+    TableName: 'with-global',
+    BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: ['k', 's', 'g', 't'].map((AttributeName) => {
       return { AttributeName, AttributeType: 'S' };
     }),
@@ -33,7 +34,8 @@ export const sharedGlobalIndexTables = [
 const queryIndex = (IndexName: string, extra: object): Step => [
   'Query',
   {
-    ...{ TableName: 'with-global', IndexName },
+    TableName: 'with-global',
+    IndexName,
     KeyConditionExpression: `${IndexName === 'local' ? 'k' : 'g'} = :k`,
     ExpressionAttributeValues: { ':k': key.k },
     ...extra,
@@ -41,7 +43,8 @@ const queryIndex = (IndexName: string, extra: object): Step => [
 ];
 const errorCase = (IndexName: string, extra: object, message: string): Case => ({
   title: `${IndexName}: ${JSON.stringify(extra)}`,
-  ...{ docPage: 'SecondaryIndexes', steps: [queryIndex(IndexName, extra)] },
+  docPage: 'SecondaryIndexes',
+  steps: [queryIndex(IndexName, extra)],
   expectedError: ['ValidationException', message],
 });
 const filter = { FilterExpression: 'attribute_exists(a) OR b = a' };
@@ -102,9 +105,13 @@ const fetchCase: Case = {
   ],
   response: {
     Items: [{ s: S('1'), a: one }],
-    ...{ Count: 1, ScannedCount: 1, LastEvaluatedKey: { ...key, s: S('1'), t: S('1') } },
+    Count: 1,
+    ScannedCount: 1,
+    LastEvaluatedKey: { ...key, s: S('1'), t: S('1') },
     ConsumedCapacity: {
-      ...{ TableName: 'with-global', CapacityUnits: 1, Table: { CapacityUnits: 0.5 } },
+      TableName: 'with-global',
+      CapacityUnits: 1,
+      Table: { CapacityUnits: 0.5 },
       LocalSecondaryIndexes: { local: { CapacityUnits: 0.5 } },
     },
   },

@@ -8,7 +8,8 @@ import type { Case, Step } from './case.ts';
 const onDemand = { BillingMode: 'PAY_PER_REQUEST' };
 const units = { ReadCapacityUnits: 2, WriteCapacityUnits: 3 };
 const index = (IndexName: string, extra: object = {}): object => ({
-  ...{ IndexName, Projection: { ProjectionType: 'ALL' } },
+  IndexName,
+  Projection: { ProjectionType: 'ALL' },
   KeySchema: [{ AttributeName: 'g', KeyType: 'HASH' }],
   ...extra,
 });

@@ -6,12 +6,16 @@ import { key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 
 const typeErrorCase = (step: Step, message: string): Case => ({
-  ...{ title: `${step[0]} ${JSON.stringify(step[1])}`, docPage: 'Programming.LowLevelAPI' },
-  ...{ steps: [step], expectedError: ['SerializationException', message] },
+  title: `${step[0]} ${JSON.stringify(step[1])}`,
+  docPage: 'Programming.LowLevelAPI',
+  steps: [step],
+  expectedError: ['SerializationException', message],
 });
 const constraintErrorCase = (step: Step, message: string): Case => ({
-  ...{ title: `${step[0]} ${JSON.stringify(step[1]).slice(0, 200)}`, docPage: `API_${step[0]}` },
-  ...{ steps: [step], expectedError: ['ValidationException', message] },
+  title: `${step[0]} ${JSON.stringify(step[1]).slice(0, 200)}`,
+  docPage: `API_${step[0]}`,
+  steps: [step],
+  expectedError: ['ValidationException', message],
 });
 const unexpectedMapMessage = 'Start of structure or map found where not expected';
 const memberMust = 'failed to satisfy constraint: Member must';

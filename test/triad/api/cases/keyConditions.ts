@@ -14,13 +14,17 @@ const query = (
 ): Step => [
   'Query',
   {
-    ...{ TableName: table, ConsistentRead: true, KeyConditionExpression: condition },
+    TableName: table,
+    ConsistentRead: true,
+    KeyConditionExpression: condition,
     ExpressionAttributeValues: { ...partitionKeyValue, ...values },
     ...extra,
   },
 ];
 const errorCase = (title: string, step: Step, message: string): Case => ({
-  ...{ title, docPage: 'Query.KeyConditionExpressions', steps: [step] },
+  title,
+  docPage: 'Query.KeyConditionExpressions',
+  steps: [step],
   expectedError: ['ValidationException', message],
 });
 const sortKeyValue = { ':n': one };
@@ -118,7 +122,8 @@ const startKey = (sortKey: string): object => ({ ExclusiveStartKey: { ...key, n:
 const putThreeItems = ['1', '2', '3'].map((sortKey) => putNumbered(sortKey));
 const queryResult = (...sortKeys: string[]): object => ({
   Items: sortKeys.map((sortKey) => ({ ...key, n: N(sortKey) })),
-  ...{ Count: sortKeys.length, ScannedCount: sortKeys.length },
+  Count: sortKeys.length,
+  ScannedCount: sortKeys.length,
 });
 const docPage = 'API_Query';
 const startingKeys: readonly Case[] = [
@@ -139,20 +144,20 @@ const startingKeys: readonly Case[] = [
   ),
   {
     title: 'A starting key need not belong to an existing item.',
-    ...{ docPage, steps: [...putThreeItems, queryNumbers(startKey('1.5'))] },
+    docPage,
+    steps: [...putThreeItems, queryNumbers(startKey('1.5'))],
     response: queryResult('2', '3'),
   },
   {
     title: 'A page may end with the last item that a condition allows.',
-    ...{
-      docPage,
-      steps: [...putThreeItems, query('k = :k AND n <= :n', { ':n': N('2') }, startKey('2'))],
-    },
+    docPage,
+    steps: [...putThreeItems, query('k = :k AND n <= :n', { ':n': N('2') }, startKey('2'))],
     response: queryResult(),
   },
   {
     title: 'The value may come before the attribute in a comparison.',
-    ...{ docPage, steps: [...putThreeItems, query(':n < n AND k = :k', { ':n': N('2') })] },
+    docPage,
+    steps: [...putThreeItems, query(':n < n AND k = :k', { ':n': N('2') })],
     response: queryResult('3'),
   },
 ];

@@ -14,7 +14,9 @@ const index = (IndexName: string, sortKey: string, Projection: object, hash = 'k
 });
 
 const table = (TableName: string, LocalSecondaryIndexes: readonly object[]): object => ({
-  ...{ TableName, BillingMode: 'PAY_PER_REQUEST', LocalSecondaryIndexes },
+  TableName,
+  BillingMode: 'PAY_PER_REQUEST',
+  LocalSecondaryIndexes,
   AttributeDefinitions: [
     { AttributeName: 'k', AttributeType: 'S' },
     { AttributeName: 's', AttributeType: 'S' },
@@ -42,14 +44,18 @@ const put = (s: string, extra: object): Step => [
 const query = (IndexName: string, extra: object = {}): Step => [
   'Query',
   {
-    ...{ TableName: 'with-local', IndexName, ConsistentRead: true },
+    TableName: 'with-local',
+    IndexName,
+    ConsistentRead: true,
     KeyConditionExpression: 'k = :k',
     ExpressionAttributeValues: { ':k': { S: 'KEY' } },
     ...extra,
   },
 ];
 const queryResult = (...Items: readonly object[]): object => ({
-  ...{ Items, Count: Items.length, ScannedCount: Items.length },
+  Items,
+  Count: Items.length,
+  ScannedCount: Items.length,
 });
 
 const putItems = [

@@ -12,26 +12,30 @@ const errorCase = (
   message: string,
   docPage = namingRulesDocPage,
 ): Case => ({
-  ...{ title, docPage, steps: [step] },
+  title,
+  docPage,
+  steps: [step],
   expectedError: ['ValidationException', message],
 });
 
 const nines = '9'.repeat(38);
 const normalizedNumbers = Object.entries({
-  ...{
-    '0': '0',
-    '-0': '0',
-    '0.0': '0',
-    '007': '7',
-    '1e3': '1000',
-    '1.50E1': '15',
-    '-12.340': '-12.34',
-  },
-  ...{ '1E-130': `0.${'0'.repeat(129)}1`, '-1E-130': `-0.${'0'.repeat(129)}1` },
-  ...{ [nines]: nines, [`0.${nines}`]: `0.${nines}`, [`${nines}000`]: `${nines}000` },
+  '0': '0',
+  '-0': '0',
+  '0.0': '0',
+  '007': '7',
+  '1e3': '1000',
+  '1.50E1': '15',
+  '-12.340': '-12.34',
+  '1E-130': `0.${'0'.repeat(129)}1`,
+  '-1E-130': `-0.${'0'.repeat(129)}1`,
+  [nines]: nines,
+  [`0.${nines}`]: `0.${nines}`,
+  [`${nines}000`]: `${nines}000`,
   '9.9999999999999999999999999999999999999E+125': `${nines}${'0'.repeat(88)}`,
 }).map(([input, N]): Case => ({
-  ...{ title: `A number is normalized: ${input}`, docPage: namingRulesDocPage },
+  title: `A number is normalized: ${input}`,
+  docPage: namingRulesDocPage,
   steps: [put({ a: { N: input } }), get()],
   response: { Item: { ...key, a: { N } } },
 }));
@@ -41,14 +45,12 @@ const overflowMessage =
 const underflowMessage =
   'Number underflow. Attempting to store a number with magnitude smaller than supported range';
 const invalidNumbers = Object.entries({
-  ...{
-    '1E126': overflowMessage,
-    '-1E126': overflowMessage,
-    '1E-131': underflowMessage,
-    '-1E-131': underflowMessage,
-  },
-  ...{ [`${nines}9`]: 'Attempting to store more than 38 significant digits in a Number' },
-  ...{ '': 'The parameter cannot be converted to a numeric value' },
+  '1E126': overflowMessage,
+  '-1E126': overflowMessage,
+  '1E-131': underflowMessage,
+  '-1E-131': underflowMessage,
+  [`${nines}9`]: 'Attempting to store more than 38 significant digits in a Number',
+  '': 'The parameter cannot be converted to a numeric value',
   ...Object.fromEntries(
     ['x', '1.2.3', '0x10', 'NaN', 'Infinity', '1,5', '--1', '1e'].map((text) => [
       text,
@@ -63,10 +65,8 @@ const invalidNumbers = Object.entries({
 const exactlyOneType = 'must contain exactly one of the supported datatypes';
 const valueCases: readonly Case[] = [
   {
-    ...{
-      title: 'does support empty string and binary values within a set',
-      docPage: namingRulesDocPage,
-    },
+    title: 'does support empty string and binary values within a set',
+    docPage: namingRulesDocPage,
     steps: [put({ a: { SS: ['', 'x'] }, b: { BS: ['', 'AA=='] }, c: { B: '' } }), get()],
     response: { Item: { ...key, a: { SS: ['', 'x'] }, b: { BS: ['', 'AA=='] }, c: { B: '' } } },
   },
@@ -111,10 +111,8 @@ const valueCases: readonly Case[] = [
     `${invalidValuesPrefix}Input collection [x, y, x] contains duplicates.`,
   ),
   ...[{ S: 1 }, { N: 1 }, { SS: 'x' }, { L: {} }, { M: [] }, { BOOL: 'true' }].map((a): Case => ({
-    ...{
-      title: `Rejects the wrong JSON type: ${JSON.stringify(a)}`,
-      docPage: 'Programming.LowLevelAPI',
-    },
+    title: `Rejects the wrong JSON type: ${JSON.stringify(a)}`,
+    docPage: 'Programming.LowLevelAPI',
     steps: [put({ a })],
     expectedError: ['SerializationException'],
   })),
@@ -215,7 +213,8 @@ const putKeyCases: readonly Case[] = [
     rangeKeySizeMessage,
   ),
   {
-    ...{ title: 'The maximum length is 2048 bytes.', docPage: 'Limits' },
+    title: 'The maximum length is 2048 bytes.',
+    docPage: 'Limits',
     steps: [
       putItem({ k: { S: longestKey }, a: { N: '1' } }),
       [
@@ -226,7 +225,8 @@ const putKeyCases: readonly Case[] = [
     partialResponse: { Attributes: { a: { N: '1' } } },
   },
   {
-    ...{ title: 'Different notations of a number are the same key', docPage: namingRulesDocPage },
+    title: 'Different notations of a number are the same key',
+    docPage: namingRulesDocPage,
     steps: [
       putItem({ ...key, n: { N: '10.0' }, a: { N: '1' } }, 'numbers'),
       ['GetItem', { TableName: 'numbers', ConsistentRead: true, Key: { ...key, n: { N: '1e1' } } }],
@@ -234,13 +234,17 @@ const putKeyCases: readonly Case[] = [
     response: { Item: { ...key, n: { N: '10' }, a: { N: '1' } } },
   },
   {
-    ...{ title: 'PutItem replaces the whole item', docPage: 'API_PutItem' },
+    title: 'PutItem replaces the whole item',
+    docPage: 'API_PutItem',
     steps: [put({ a: { N: '1' } }), put({ b: { N: '1' } }, { ReturnValues: 'ALL_OLD' })],
     response: attributes({ a: { N: '1' } }),
   },
 ];
 
 export const numbersAndKeys: readonly Case[] = [
-  ...[...normalizedNumbers, ...invalidNumbers, ...valueCases],
-  ...[...invalidKeys, ...putKeyCases],
+  ...normalizedNumbers,
+  ...invalidNumbers,
+  ...valueCases,
+  ...invalidKeys,
+  ...putKeyCases,
 ];

@@ -18,13 +18,16 @@ import {
 
 const docPage = 'LegacyConditionalParameters';
 const item = {
-  ...{ s: { S: 'Company' }, n: { N: '5' }, b: { B: 'AQL/' }, yes: { BOOL: true } },
-  ...{ none: { NULL: true }, ss: { SS: ['Red', 'Blue'] }, ns: { NS: ['1', '2'] } },
-  ...{
-    bs: { BS: ['AQ==', 'Ag=='] },
-    l: { L: [{ S: 'x' }, { N: '1' }] },
-    m: { M: { a: { N: '1' } } },
-  },
+  s: { S: 'Company' },
+  n: { N: '5' },
+  b: { B: 'AQL/' },
+  yes: { BOOL: true },
+  none: { NULL: true },
+  ss: { SS: ['Red', 'Blue'] },
+  ns: { NS: ['1', '2'] },
+  bs: { BS: ['AQ==', 'Ag=='] },
+  l: { L: [{ S: 'x' }, { N: '1' }] },
+  m: { M: { a: { N: '1' } } },
 };
 
 /** A comparison of an attribute of `item` with some values, and whether it holds. */
@@ -123,7 +126,8 @@ const filterCases = rows
   });
 
 const invalidExpectedCase = (title: string, condition: object, message: string): Case => ({
-  ...{ title, docPage: 'API_ExpectedAttributeValue' },
+  title,
+  docPage: 'API_ExpectedAttributeValue',
   steps: [put({}, { Expected: { a: condition } })],
   expectedError: ['ValidationException', message],
 });
@@ -203,7 +207,8 @@ const conditionalDeleteCase = (
   holds: boolean,
   extra: object = {},
 ): Case => ({
-  ...{ title, docPage: 'API_ExpectedAttributeValue' },
+  title,
+  docPage: 'API_ExpectedAttributeValue',
   steps: [
     put({ a: one, b: one }),
     ['DeleteItem', { TableName: 'plain', Key: key, Expected: condition, ...extra }],
@@ -255,7 +260,8 @@ const existsAndOperatorCases: readonly Case[] = [
     orOperator,
   ),
   {
-    ...{ title: 'ConditionalOperator requires a map of conditions', docPage },
+    title: 'ConditionalOperator requires a map of conditions',
+    docPage,
     steps: [put({}, { ConditionalOperator: 'AND' })],
     expectedError: [
       'ValidationException',
@@ -263,7 +269,8 @@ const existsAndOperatorCases: readonly Case[] = [
     ],
   },
   {
-    ...{ title: 'ConditionalOperator requires at least two conditions', docPage },
+    title: 'ConditionalOperator requires at least two conditions',
+    docPage,
     steps: [put({}, { ...orOperator, Expected: { a: { Exists: false } } })],
     expectedError: [
       'ValidationException',
@@ -271,7 +278,8 @@ const existsAndOperatorCases: readonly Case[] = [
     ],
   },
   {
-    ...{ title: 'ConditionalOperator: AND | OR', docPage },
+    title: 'ConditionalOperator: AND | OR',
+    docPage,
     steps: [put({}, { ConditionalOperator: 'NOT', Expected: { a: { Exists: false } } })],
     expectedError: [
       'ValidationException',

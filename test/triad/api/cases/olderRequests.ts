@@ -23,7 +23,8 @@ const legacyUpdate = (AttributeUpdates: object, extra: object = {}): Step => [
   { TableName: 'plain', Key: key, AttributeUpdates, ReturnValues: 'ALL_NEW', ...extra },
 ];
 const updateCase = (title: string, before: object, changes: object, after: object): Case => ({
-  ...{ title, docPage: 'API_AttributeValueUpdate' },
+  title,
+  docPage: 'API_AttributeValueUpdate',
   steps: [put(before), legacyUpdate(changes)],
   response: attributes(after),
 });
@@ -33,7 +34,8 @@ const updateErrorCase = (
   changes: object,
   message: string,
 ): Case => ({
-  ...{ title, docPage: 'API_AttributeValueUpdate' },
+  title,
+  docPage: 'API_AttributeValueUpdate',
   steps: [put(before), legacyUpdate(changes)],
   expectedError: ['ValidationException', message],
 });
@@ -132,17 +134,20 @@ const updates: readonly Case[] = [
     `${invalidValuesPrefix}Cannot update attribute k. This attribute is part of the key`,
   ),
   {
-    ...{ title: 'DELETE - Nothing happens; there is no attribute to delete.', docPage },
+    title: 'DELETE - Nothing happens; there is no attribute to delete.',
+    docPage,
     steps: [legacyUpdate({ a: { Action: 'DELETE' } }), get()],
     response: {},
   },
   {
-    ...{ title: 'PUT creates a new item with the specified primary key', docPage },
+    title: 'PUT creates a new item with the specified primary key',
+    docPage,
     steps: [legacyUpdate({ a: { Value: one } }), get()],
     response: { Item: { ...key, a: one } },
   },
   {
-    ...{ title: 'Expected can be combined with AttributeUpdates', docPage: 'API_UpdateItem' },
+    title: 'Expected can be combined with AttributeUpdates',
+    docPage: 'API_UpdateItem',
     steps: [
       put({ a: one }),
       legacyUpdate(
@@ -171,7 +176,8 @@ const keyRangeCase = (operator: string, values: string[], ...expectedKeys: strin
   },
 });
 const queryErrorCase = (title: string, extra: object, message: string): Case => ({
-  ...{ title, docPage: `${docPage}.KeyConditions` },
+  title,
+  docPage: `${docPage}.KeyConditions`,
   steps: [query(extra)],
   expectedError: ['ValidationException', message],
 });
@@ -228,10 +234,8 @@ const reads: readonly Case[] = [
     "1 validation error detected: Value null at 'queryFilter.a.member.comparisonOperator' failed to satisfy constraint: Member must not be null",
   ),
   {
-    ...{
-      title: 'A FilterExpression is applied after KeyConditions',
-      docPage: `${docPage}.KeyConditions`,
-    },
+    title: 'A FilterExpression is applied after KeyConditions',
+    docPage: `${docPage}.KeyConditions`,
     steps: [
       putNumbered('1', { a: one }),
       putNumbered('2', { a: N('2') }),
@@ -240,13 +244,16 @@ const reads: readonly Case[] = [
     response: { Items: [{ ...key, n: one, a: one }], Count: 1, ScannedCount: 2 },
   },
   {
-    ...{ title: 'ScanFilter evaluates the scan results', docPage: `${docPage}.ScanFilter` },
+    title: 'ScanFilter evaluates the scan results',
+    docPage: `${docPage}.ScanFilter`,
     steps: [
       put({ own: S('KEY'), a: one }),
       [
         'Scan',
         {
-          ...{ TableName: 'plain', ConsistentRead: true, AttributesToGet: ['a'] },
+          TableName: 'plain',
+          ConsistentRead: true,
+          AttributesToGet: ['a'],
           ScanFilter: { own: legacyCondition('EQ', S('KEY')), a: legacyCondition('GT', N('0')) },
           Select: 'SPECIFIC_ATTRIBUTES',
           Limit: 100_000,
@@ -256,20 +263,20 @@ const reads: readonly Case[] = [
     partialResponse: { Items: [{ a: one }] },
   },
   {
-    ...{ title: 'AttributesToGet omits missing attributes', docPage: `${docPage}.AttributesToGet` },
+    title: 'AttributesToGet omits missing attributes',
+    docPage: `${docPage}.AttributesToGet`,
     steps: [put({ a: one, b: one }), get({ AttributesToGet: ['a', 'other'] })],
     response: { Item: { a: one } },
   },
   {
-    ...{
-      title: 'AttributesToGet cannot reach into a document',
-      docPage: `${docPage}.AttributesToGet`,
-    },
+    title: 'AttributesToGet cannot reach into a document',
+    docPage: `${docPage}.AttributesToGet`,
     steps: [put({ m: { M: { a: one } } }), get({ AttributesToGet: ['m.a'] })],
     response: { Item: {} },
   },
   {
-    ...{ title: 'AttributesToGet rejects duplicate names', docPage: `${docPage}.AttributesToGet` },
+    title: 'AttributesToGet rejects duplicate names',
+    docPage: `${docPage}.AttributesToGet`,
     steps: [get({ AttributesToGet: ['a', 'b', 'a'] })],
     expectedError: [
       'ValidationException',
@@ -277,7 +284,8 @@ const reads: readonly Case[] = [
     ],
   },
   {
-    ...{ title: 'Array Members: Minimum number of 1 item.', docPage: 'API_GetItem' },
+    title: 'Array Members: Minimum number of 1 item.',
+    docPage: 'API_GetItem',
     steps: [get({ AttributesToGet: [] })],
     expectedError: [
       'ValidationException',
@@ -285,7 +293,8 @@ const reads: readonly Case[] = [
     ],
   },
   {
-    ...{ title: 'BatchGetItem supports AttributesToGet', docPage: `${docPage}.AttributesToGet` },
+    title: 'BatchGetItem supports AttributesToGet',
+    docPage: `${docPage}.AttributesToGet`,
     steps: [
       put({ a: one, b: one }),
       [

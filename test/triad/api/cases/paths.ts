@@ -4,7 +4,9 @@ import type { Case } from './case.ts';
 import { N, one, S } from './builders.ts';
 
 const item = {
-  ...{ n: N('5'), low: N('-1'), txt: S('é𝄞') },
+  n: N('5'),
+  low: N('-1'),
+  txt: S('é𝄞'),
   l: { L: [S('a'), one, { L: [N('7')] }, { M: { q: S('z') } }] },
   m: { M: { a: one, b: { M: { c: S('deep') } }, 'x.y': S('dotted') } },
 };
@@ -31,7 +33,9 @@ const projections: readonly Case[] = [
 ];
 
 const errorCase = (title: string, path: string, message: string, extra: object = {}): Case => ({
-  ...{ title, docPage, steps: [get({ ProjectionExpression: path, ...extra })] },
+  title,
+  docPage,
+  steps: [get({ ProjectionExpression: path, ...extra })],
   expectedError: ['ValidationException', message],
 });
 const errors: readonly Case[] = [
@@ -66,8 +70,11 @@ const filterCase = (filter: string, values: object, holds: boolean): Case => ({
     [
       'Query',
       {
-        ...{ TableName: 'plain', ConsistentRead: true, ProjectionExpression: 'k' },
-        ...{ KeyConditionExpression: 'k = :k', FilterExpression: filter },
+        TableName: 'plain',
+        ConsistentRead: true,
+        ProjectionExpression: 'k',
+        KeyConditionExpression: 'k = :k',
+        FilterExpression: filter,
         ExpressionAttributeValues: { ':k': key.k, ...values },
       },
     ],

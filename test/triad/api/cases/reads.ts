@@ -16,7 +16,9 @@ const putNumbers = ['10', '-1', '9', '0.5', '-20'].map((N): Step => {
 const query = (condition: string, values: object, extra: object = {}): Step => [
   'Query',
   {
-    ...{ TableName: 'numbers', ConsistentRead: true, ProjectionExpression: 'n' },
+    TableName: 'numbers',
+    ConsistentRead: true,
+    ProjectionExpression: 'n',
     KeyConditionExpression: condition,
     ExpressionAttributeValues: { ':k': { S: 'KEY' }, ...values },
     ...extra,
@@ -46,7 +48,8 @@ export const reads: readonly Case[] = [
       [
         'Query',
         {
-          ...{ TableName: 'texts', ConsistentRead: true },
+          TableName: 'texts',
+          ConsistentRead: true,
           KeyConditionExpression: 'k = :k AND s < :s',
           ExpressionAttributeValues: { ':k': { S: 'KEY' }, ':s': { S: characters[2] } },
           ExclusiveStartKey: { ...key, s: { S: characters[0] } },
@@ -112,8 +115,11 @@ export const reads: readonly Case[] = [
       [
         'Query',
         {
-          ...{ TableName: 'numbers', Select: 'COUNT', KeyConditionExpression: 'k = :k' },
-          ...{ ConsistentRead: true, ExpressionAttributeValues: { ':k': { S: 'KEY' } } },
+          TableName: 'numbers',
+          Select: 'COUNT',
+          KeyConditionExpression: 'k = :k',
+          ConsistentRead: true,
+          ExpressionAttributeValues: { ':k': { S: 'KEY' } },
         },
       ],
     ],
@@ -136,7 +142,9 @@ export const reads: readonly Case[] = [
       [
         'Query',
         {
-          ...{ TableName: 'bytes', ConsistentRead: true, ProjectionExpression: 'b' },
+          TableName: 'bytes',
+          ConsistentRead: true,
+          ProjectionExpression: 'b',
           KeyConditionExpression: 'k = :k AND begins_with(b, :b)',
           ExpressionAttributeValues: { ':k': { S: 'KEY' }, ':b': { B: 'fw==' } },
         },
@@ -154,7 +162,8 @@ export const reads: readonly Case[] = [
         {
           RequestItems: {
             numbers: {
-              ...{ ConsistentRead: true, ProjectionExpression: 'n' },
+              ConsistentRead: true,
+              ProjectionExpression: 'n',
               Keys: [
                 { ...key, n: { N: '10' } },
                 { ...key, n: { N: '11' } },

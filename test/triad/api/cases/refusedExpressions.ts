@@ -4,7 +4,9 @@ import type { Case, Step } from './case.ts';
 
 const numberPlaceholder = { ':a': { N: '1' } };
 const errorCase = (title: string, docPage: string, step: Step, message: string): Case => ({
-  ...{ title, docPage, steps: [step] },
+  title,
+  docPage,
+  steps: [step],
   expectedError: ['ValidationException', message],
 });
 

@@ -4,7 +4,9 @@ import type { Case, Step } from './case.ts';
 
 const numberPlaceholder = { ':a': { N: '1' } };
 const errorCase = (title: string, docPage: string, step: Step, message: string): Case => ({
-  ...{ title, docPage, steps: [step] },
+  title,
+  docPage,
+  steps: [step],
   expectedError: ['ValidationException', message],
 });
 
@@ -24,14 +26,9 @@ const largeValue = { S: 'x'.repeat(400_000) };
 const sixLargeValues = Object.fromEntries([...'abcdef'].map((name) => [`:${name}`, largeValue]));
 const limitCases: readonly Case[] = [
   {
-    ...{ title: 'The maximum length of any single expression attribute name is 255 bytes.' },
-    ...{
-      docPage: 'Limits',
-      steps: [
-        put({}),
-        get({ ProjectionExpression: longestName, ...names({ [longestName]: 'k' }) }),
-      ],
-    },
+    title: 'The maximum length of any single expression attribute name is 255 bytes.',
+    docPage: 'Limits',
+    steps: [put({}), get({ ProjectionExpression: longestName, ...names({ [longestName]: 'k' }) })],
     response: { Item: key },
   },
   errorCase(

@@ -9,7 +9,9 @@ const errorCase = (
   message: string,
   name = 'ValidationException',
 ): Case => ({
-  ...{ title, docPage: `API_${step[0]}`, steps: [step] },
+  title,
+  docPage: `API_${step[0]}`,
+  steps: [step],
   expectedError: [name, message],
 });
 const validationPrefix = '1 validation error detected: Value ';

@@ -64,8 +64,11 @@ const writes: readonly Case[] = [
       selectAll,
     ],
     response: items({
-      ...{ k: key, t: { BOOL: true }, f: { BOOL: false } },
-      ...{ n: { N: '-1.5' }, e: { N: '100' } },
+      k: key,
+      t: { BOOL: true },
+      f: { BOOL: false },
+      n: { N: '-1.5' },
+      e: { N: '100' },
     }),
   },
   {
@@ -79,7 +82,8 @@ const writes: readonly Case[] = [
       ]),
     ],
     response: items({
-      ...{ k: key, a: { N: '3' } },
+      k: key,
+      a: { N: '3' },
       c: { M: { d: { L: [{ BOOL: true }, { S: 'x' }] }, e: { NULL: true } } },
     }),
   },
@@ -102,8 +106,10 @@ const writes: readonly Case[] = [
       selectAll,
     ],
     response: items({
-      ...{ k: key, l: { L: [{ N: '1' }, { N: '2' }] } },
-      ...{ s: { SS: ['a', 'b'] }, n: { NS: ['2'] } },
+      k: key,
+      l: { L: [{ N: '1' }, { N: '2' }] },
+      s: { SS: ['a', 'b'] },
+      n: { NS: ['2'] },
     }),
   },
   {
@@ -301,7 +307,8 @@ const errors: readonly Case[] = [
 
 const batch = (...Statements: readonly object[]): Step => ['BatchExecuteStatement', { Statements }];
 const batchEntry = (Statement: string, extra: object = {}): object => ({
-  ...{ Statement, Parameters: [key] },
+  Statement,
+  Parameters: [key],
   ...extra,
 });
 
@@ -330,7 +337,8 @@ const batches: readonly Case[] = [
         },
         {
           Error: {
-            ...{ Code: 'ConditionalCheckFailed', Message: 'The conditional request failed' },
+            Code: 'ConditionalCheckFailed',
+            Message: 'The conditional request failed',
             Item: insertedItem,
           },
           TableName: 'plain',

@@ -15,20 +15,27 @@ const schema = (HASH: string, RANGE?: string): readonly object[] => [
 const createTable = (TableName: string, extra: object = {}): Step => [
   'CreateTable',
   {
-    ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
-    ...{ AttributeDefinitions: attributeDefinitions('k'), KeySchema: schema('k'), ...extra },
+    TableName,
+    BillingMode: 'PAY_PER_REQUEST',
+    AttributeDefinitions: attributeDefinitions('k'),
+    KeySchema: schema('k'),
+    ...extra,
   },
 ];
 const describeTable = (TableName: string): Step => ['DescribeTable', { TableName }];
 const index = (IndexName: string, KeySchema: readonly object[], extra: object = {}): object => ({
-  ...{ IndexName, KeySchema, Projection: { ProjectionType: 'ALL' }, ...extra },
+  IndexName,
+  KeySchema,
+  Projection: { ProjectionType: 'ALL' },
+  ...extra,
 });
 const units = { ReadCapacityUnits: 5, WriteCapacityUnits: 5 };
 const docPage = 'API_TableDescription';
 
 const descriptions: readonly Case[] = [
   {
-    ...{ title: 'CREATING - The table is being created.', docPage },
+    title: 'CREATING - The table is being created.',
+    docPage,
     steps: [
       createTable('described1', {
         AttributeDefinitions: attributeDefinitions('z', 'k', 'g'),
@@ -42,14 +49,17 @@ const descriptions: readonly Case[] = [
         TableStatus: 'CREATING',
         BillingModeSummary: { BillingMode: 'PAY_PER_REQUEST' },
         ProvisionedThroughput: {
-          ...{ NumberOfDecreasesToday: 0, ReadCapacityUnits: 0, WriteCapacityUnits: 0 },
+          NumberOfDecreasesToday: 0,
+          ReadCapacityUnits: 0,
+          WriteCapacityUnits: 0,
         },
         GlobalSecondaryIndexes: [{ IndexName: 'by-g', IndexStatus: 'CREATING' }],
       },
     },
   },
   {
-    ...{ title: 'ACTIVE - The table is ready for use.', docPage },
+    title: 'ACTIVE - The table is ready for use.',
+    docPage,
     steps: [
       createTable('described2', { OnDemandThroughput: { MaxReadRequestUnits: 10 } }),
       describeTable('described2'),
@@ -59,7 +69,9 @@ const descriptions: readonly Case[] = [
         TableStatus: 'ACTIVE',
         OnDemandThroughput: { MaxReadRequestUnits: 10, MaxWriteRequestUnits: -1 },
         WarmThroughput: {
-          ...{ ReadUnitsPerSecond: 12_000, WriteUnitsPerSecond: 4_000, Status: 'ACTIVE' },
+          ReadUnitsPerSecond: 12_000,
+          WriteUnitsPerSecond: 4_000,
+          Status: 'ACTIVE',
         },
         DeletionProtectionEnabled: false,
       },
@@ -75,7 +87,10 @@ const descriptions: readonly Case[] = [
     ],
     partialResponse: {
       TableDescription: {
-        ...{ TableName: 'described3', TableStatus: 'DELETING', ItemCount: 0, TableSizeBytes: 0 },
+        TableName: 'described3',
+        TableStatus: 'DELETING',
+        ItemCount: 0,
+        TableSizeBytes: 0,
         ProvisionedThroughput: { NumberOfDecreasesToday: 0, ...units },
       },
     },
@@ -100,7 +115,9 @@ const descriptions: readonly Case[] = [
 ];
 
 const errorCase = (title: string, extra: object, message: string): Case => ({
-  ...{ title, docPage: 'API_CreateTable', steps: [createTable('refused', extra)] },
+  title,
+  docPage: 'API_CreateTable',
+  steps: [createTable('refused', extra)],
   expectedError: ['ValidationException', message],
 });
 const localIndex = (KeySchema: readonly object[]): object => ({
@@ -174,7 +191,8 @@ const collections: readonly Case[] = [
     steps: [
       createTable(collectionsTable, {
         AttributeDefinitions: attributeDefinitions('k', 's', 'l'),
-        ...{ KeySchema: schema('k', 's'), ...localIndex(schema('k', 'l')) },
+        KeySchema: schema('k', 's'),
+        ...localIndex(schema('k', 'l')),
       }),
       ['PutItem', { TableName: collectionsTable, Item: item('a'), ...returnMetrics }],
     ],

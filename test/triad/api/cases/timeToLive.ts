@@ -6,7 +6,8 @@ import type { Case, Step } from './case.ts';
 const createTable = (TableName: string): Step => [
   'CreateTable',
   {
-    ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
+    TableName,
+    BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
   },

@@ -15,11 +15,16 @@ const successCase = (
   response: object,
   title: string,
 ): Case => ({
-  ...{ title, docPage: `API_${operation}`, steps: [[operation, request]], response },
+  title,
+  docPage: `API_${operation}`,
+  steps: [[operation, request]],
+  response,
 });
 const errorCase = (operation: string, request: object, name: string, title: string): Case => ({
-  ...{ title: `${operation}: ${title}`, docPage: `API_${operation}` },
-  ...{ steps: [[operation, request]], expectedError: [name] },
+  title: `${operation}: ${title}`,
+  docPage: `API_${operation}`,
+  steps: [[operation, request]],
+  expectedError: [name],
 });
 
 const lists = Object.entries({

@@ -30,7 +30,9 @@ const missingParents = Object.entries({
     update('DELETE a[0] :a', setValue),
   ],
 }).map(([title, steps]): Case => ({
-  ...{ title: `The parent of a nested attribute must exist: ${title}`, docPage, steps },
+  title: `The parent of a nested attribute must exist: ${title}`,
+  docPage,
+  steps,
   expectedError: [
     'ValidationException',
     'The document path provided in the update expression is invalid for update',

@@ -35,7 +35,11 @@ function initialSystem(constants: Constants): System {
     reportAt: constants.ReportAt as number,
     overdraftMax: constants.OverdraftMax as number,
     // These concern only routers.
-    ...{ lowWater: 1, lifetime: 1, askInterval: 1, restartBudget: 0, lastNumber: 0 },
+    lowWater: 1,
+    lifetime: 1,
+    askInterval: 1,
+    restartBudget: 0,
+    lastNumber: 0,
   };
   const names = [...(constants.Servers as ReadonlySet<string>)];
   const servers = Object.fromEntries(names.map((s) => [s, fleet.init(setup)]));

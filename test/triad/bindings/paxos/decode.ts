@@ -61,9 +61,25 @@ const decodersOf = memoize((model: Model) => {
 });
 
 const replicaVariables = [
-  ...['epoch', 'members', 'opened', 'first', 'promised', 'logBallot', 'log', 'unsynced'],
-  ...['phase', 'ballot', 'votes', 'barrier', 'acked', 'commit', 'waiting'],
-  ...['grants', 'held', 'waits', 'relinquished'],
+  'epoch',
+  'members',
+  'opened',
+  'first',
+  'promised',
+  'logBallot',
+  'log',
+  'unsynced',
+  'phase',
+  'ballot',
+  'votes',
+  'barrier',
+  'acked',
+  'commit',
+  'waiting',
+  'grants',
+  'held',
+  'waits',
+  'relinquished',
 ];
 
 const decodeReplica = nodeDecoder(replicaVariables, (vars, r: string, model: Model): State => {

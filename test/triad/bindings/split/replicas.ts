@@ -53,8 +53,15 @@ export function buildLeader({
     Object.fromEntries(members.map((member) => [member, value]));
   const state = init({ id, ...leaseTimes }, { epoch: 1, members, storage: members });
   return Object.assign(state, {
-    ...{ phase: 'leader', ballot, promised: ballot, logBallot: ballot, log, commit, barrier },
-    ...{ acked: forAllMembers(followerLogLength), held: forAllMembers(untilMs) },
+    phase: 'leader',
+    ballot,
+    promised: ballot,
+    logBallot: ballot,
+    log,
+    commit,
+    barrier,
+    acked: forAllMembers(followerLogLength),
+    held: forAllMembers(untilMs),
     waits: waits ? [{ ballot: noBallot, untilMs }] : [],
   } satisfies Partial<State>);
 }

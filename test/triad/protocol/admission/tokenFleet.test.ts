@@ -3,8 +3,16 @@ import { describe, expect, it } from 'vitest';
 import * as fleet from '../../../../src/protocol/admission/tokenFleet.ts';
 
 const setup: fleet.Setup = {
-  ...{ rate: 1, bucketCap: 10, chunk: 8, reportAt: 2, overdraftMax: 6 },
-  ...{ lowWater: 1, lifetime: 1, askInterval: 1, restartBudget: 0, lastNumber: 0 },
+  rate: 1,
+  bucketCap: 10,
+  chunk: 8,
+  reportAt: 2,
+  overdraftMax: 6,
+  lowWater: 1,
+  lifetime: 1,
+  askInterval: 1,
+  restartBudget: 0,
+  lastNumber: 0,
 };
 const message = { type: 'Request', router: 'r', number: 1 } as const;
 const full = fleet.init(setup);

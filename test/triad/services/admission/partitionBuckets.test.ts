@@ -49,7 +49,12 @@ it(
       partitions.map((name) => [name, { limits, followers, term: 1 }]),
     );
     const setup: Setup = {
-      ...{ self: 'n1', nodeCap: cap, nodeRate: rate, lagMax: 10, firstReport: 0, led },
+      self: 'n1',
+      nodeCap: cap,
+      nodeRate: rate,
+      lagMax: 10,
+      firstReport: 0,
+      led,
     };
     let combinedState: State = init(setup);
     const decideWithCombinedState = (partition: string, kind: Kind, cost: number): string => {

@@ -14,7 +14,11 @@ let heldMessages: (() => void)[] | undefined;
 function start(node: string, isFresh: boolean, leaving: string[] = []) {
   const staying = servers.filter(({ id }) => !leaving.includes(id));
   const server = new TokenServer({
-    ...{ node, servers: staying, leaving, isFresh, nowMs: () => nowMs },
+    node,
+    servers: staying,
+    leaving,
+    isFresh,
+    nowMs: () => nowMs,
     send(to, message) {
       const deliver = () =>
         running.get(to)!.receive(decodeFleetMessage(JSON.stringify(message))!, node);
@@ -28,8 +32,14 @@ function start(node: string, isFresh: boolean, leaving: string[] = []) {
 
 const ask = (node: string, wanted: number, fields: object = {}) =>
   running.get(node)!.answer({
-    ...{ bucket: 'write t', units: 1, isOnDemand: false },
-    ...{ router: 'r', number: 1, refused: 0, restarts: undefined, wanted },
+    bucket: 'write t',
+    units: 1,
+    isOnDemand: false,
+    router: 'r',
+    number: 1,
+    refused: 0,
+    restarts: undefined,
+    wanted,
     ...fields,
   });
 

@@ -35,14 +35,20 @@ it('sums recent consumption, lists the hottest first, and skips nodes that do no
   const tables = usageByTable([{ partitions: consumption.all }, undefined], tableNamesById);
   expect(tables).toEqual([
     {
-      ...{ name: 'games', read: 0, write: 24, throttled: 3 },
+      name: 'games',
+      read: 0,
+      write: 24,
+      throttled: 3,
       partitions: [
         { group: 9, read: 0, write: 20, throttled: 0 },
         { group: 8, read: 0, write: 4, throttled: 0 },
       ],
     },
     {
-      ...{ name: 'music', read: 2, write: 0, throttled: 0 },
+      name: 'music',
+      read: 2,
+      write: 0,
+      throttled: 0,
       partitions: [{ group: 7, read: 2, write: 0, throttled: 0 }],
     },
   ]);

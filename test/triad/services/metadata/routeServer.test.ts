@@ -25,7 +25,9 @@ it('still answers one link correctly after another has sent a malformed key', as
     let onFrame = (_: Buffer): void => undefined;
     const fakeLink: Link = {
       // `heardBy` registers the server's handler for the frames that arrive on this link.
-      ...{ remote: 'e1', close: () => undefined, heardBy: (handler) => void (onFrame = handler) },
+      remote: 'e1',
+      close: () => undefined,
+      heardBy: (handler) => void (onFrame = handler),
       send: (content) => responses.push(Buffer.from(content).toString('hex')) > 0,
     };
     events!.frame(writeHello({ role: 'client', region: 'r', from: 'router' }), fakeLink);

@@ -91,8 +91,12 @@ class Cluster {
   async #start(id: string, { disk, engine }: DurableState): Promise<Node> {
     const noop = (): void => undefined;
     const storage = await NodeStorage.open({
-      ...{ disk, itemsFolder: undefined, clock: realClock },
-      ...{ onFull: noop, onFailed: noop, engine: () => Promise.resolve(engine) },
+      disk,
+      itemsFolder: undefined,
+      clock: realClock,
+      onFull: noop,
+      onFailed: noop,
+      engine: () => Promise.resolve(engine),
     });
     const identity = {
       disk: 'a',
@@ -101,7 +105,12 @@ class Cluster {
     };
     const hosting = new ReplicaHost(
       {
-        ...{ region, node: id, storage, own: identity, limits, clock: realClock },
+        region,
+        node: id,
+        storage,
+        own: identity,
+        limits,
+        clock: realClock,
         markDirty: (replica) => realClock.soon(() => replica.settle()),
         send: (to, group, message) =>
           realClock.soon(() => {

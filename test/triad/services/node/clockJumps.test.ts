@@ -10,7 +10,8 @@ const [leaseMs, driftMs] = [2_000, 100];
 function setUpClocks() {
   const time = { nowMs: 5_000, wallMs: 1_700_000_000_000 };
   const detector = new ClockJumpDetector({
-    ...{ leaseMs, driftMs },
+    leaseMs,
+    driftMs,
     nowMs: () => time.nowMs,
     wallMs: () => time.wallMs,
   });
@@ -57,7 +58,8 @@ describe('clock jumps', () => {
     const time = { nowMs: 0, readings: 0 };
     const pauseMs = 500;
     const detector = new ClockJumpDetector({
-      ...{ leaseMs, driftMs },
+      leaseMs,
+      driftMs,
       // Each check is paused once, after its first reading of this clock.
       nowMs: () => (time.readings++ % 3 === 1 ? (time.nowMs += pauseMs) : time.nowMs),
       wallMs: () => time.nowMs,

@@ -55,16 +55,26 @@ it('a follower accepts no more entries than its log can queue, and catches up wh
   });
   const members = ids.map((node) => ({ replica: `${node}-1`, node, role: 'storage' as const }));
   const region: RegionConfig = {
-    ...{ region: 'local', control: nodes[0]!.http, nodes, leaseMs: 10_000, driftMs: 100 },
-    ...{ groups: [{ number: 1, members }], inMemory: true },
+    region: 'local',
+    control: nodes[0]!.http,
+    nodes,
+    leaseMs: 10_000,
+    driftMs: 100,
+    groups: [{ number: 1, members }],
+    inMemory: true,
   };
   const disk = haltingDisk();
   const fatalErrors: Error[] = [];
   const startedNodes = await Promise.all(
     ids.map((node) =>
       StorageNode.start({
-        ...{ region, node, disk: node === 'n3' ? disk : memoryDisk(), fresh: true },
-        ...{ itemsFolder: undefined, wire: realWire, clock: realClock },
+        region,
+        node,
+        disk: node === 'n3' ? disk : memoryDisk(),
+        fresh: true,
+        itemsFolder: undefined,
+        wire: realWire,
+        clock: realClock,
         fetchHealth: () => Promise.reject(new Error('every handshake has a version')),
         onFatalError: (error) => void fatalErrors.push(error),
       }),

@@ -41,8 +41,13 @@ function candidate(members: readonly string[]): {
 
 /** Builds a promise with two entries after `start`, from a log of the given round. */
 const promise = (from: string, round: number, start: number): PromiseMessage => ({
-  ...{ type: 'promise', ballot, from, logBallot: ballotOf(round, 'a') },
-  ...{ start, entries: [noop, noop], grants: [] },
+  type: 'promise',
+  ballot,
+  from,
+  logBallot: ballotOf(round, 'a'),
+  start,
+  entries: [noop, noop],
+  grants: [],
 });
 
 it.each([
@@ -57,12 +62,10 @@ it.each([
   const { replica, state } = candidate(['a', 'b', 'c']);
   const resolvedSpy = vi.fn();
   const doubtTracker = new DoubtTracker({
-    ...{
-      replicas: new Map(),
-      send: () => undefined,
-      nodeOf: (_group, id) => id,
-      onDoubtResolved: resolvedSpy,
-    },
+    replicas: new Map(),
+    send: () => undefined,
+    nodeOf: (_group, id) => id,
+    onDoubtResolved: resolvedSpy,
   });
   doubtTracker.add(1, replica);
   doubtTracker.intercept(1, promise('b', 3, 0), 'b', 0);
@@ -75,7 +78,9 @@ it.each([
 it('a candidate that is not in doubt counts the deferred promises once the last member has promised', () => {
   const { replica, state } = candidate(['a', 'b', 'c', 'd', 'e']);
   const doubtTracker = new DoubtTracker({
-    ...{ replicas: new Map([[1, replica]]), send: () => undefined, nodeOf: (_group, id) => id },
+    replicas: new Map([[1, replica]]),
+    send: () => undefined,
+    nodeOf: (_group, id) => id,
     onDoubtResolved: () => undefined,
   });
   for (const from of ['a', 'b', 'd'])

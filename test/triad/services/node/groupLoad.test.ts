@@ -46,8 +46,14 @@ it.each([
   async (isEventual, units, isHot) => {
     const clock = new SimulatedClock();
     const admission = new NodeAdmission({
-      ...{ node: 'n1', servers: [], leaving: [], isFresh: true, clock, wallMs: clock.nowMs },
-      ...{ send: () => undefined, nodeOf: () => '' },
+      node: 'n1',
+      servers: [],
+      leaving: [],
+      isFresh: true,
+      clock,
+      wallMs: clock.nowMs,
+      send: () => undefined,
+      nodeOf: () => '',
     });
     const members = ['a', 'b', 'c'];
     const state = { phase: 'leader', group: { id: 'a', members, storage: members } };

@@ -346,8 +346,12 @@ describe('a node', () => {
       const doNothing = (): void => undefined;
       const hosting = new ReplicaHost(
         {
-          ...{ region: { ...region, groups }, node: 'n1', storage, clock: realClock },
-          ...{ send: doNothing, markDirty: doNothing },
+          region: { ...region, groups },
+          node: 'n1',
+          storage,
+          clock: realClock,
+          send: doNothing,
+          markDirty: doNothing,
           onDamaged: (group, { message }) => reports.push([group, message]),
         },
         new Map(),

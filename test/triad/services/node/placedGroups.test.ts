@@ -41,8 +41,11 @@ async function withNode<T>(
 ): Promise<T> {
   const noop = (): void => undefined;
   const storage = await NodeStorage.open({
-    ...{ disk, itemsFolder: undefined, clock: realClock },
-    ...{ onFull: noop, onFailed: noop },
+    disk,
+    itemsFolder: undefined,
+    clock: realClock,
+    onFull: noop,
+    onFailed: noop,
     ...(engine !== undefined && { engine: () => Promise.resolve(engine) }),
   });
   const identity = { disk: 'a', recordRuntimeGroups: () => Promise.resolve(), hasForgotten: false };

@@ -114,7 +114,11 @@ describe('two nodes', () => {
 
 describe('the data of a node', () => {
   const local: Identity = {
-    ...{ region: 'local', node: 'n1', history: 'abc', placement, grantMs: 2_100 },
+    region: 'local',
+    node: 'n1',
+    history: 'abc',
+    placement,
+    grantMs: 2_100,
     groups: initialMemberships(region.groups),
   };
 

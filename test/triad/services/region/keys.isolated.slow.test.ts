@@ -236,7 +236,9 @@ describe('a region that other machines can reach', () => {
     expect(() => loadNodeKeys({ region: keysRequired })).toThrow('n1.node.pem is missing');
 
     await makeKeys({
-      ...{ region: exposedRegion, changeAuthority: false, nowMs: Date.now() },
+      region: exposedRegion,
+      changeAuthority: false,
+      nowMs: Date.now(),
       disk: await realDisk(keysFolder(join(folder, 'region.json'))),
     });
     expect(loadNodeKeys({ isNew: true })?.identity).toEqual({

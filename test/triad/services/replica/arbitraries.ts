@@ -28,7 +28,9 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   fc.record(
     {
       kind: fc.constant('write' as const),
-      ...{ call: text, key: text, value },
+      call: text,
+      key: text,
+      value,
       also: fc.array(fc.record({ key: text, value }), { minLength: 1, maxLength: 3 }),
     },
     { requiredKeys: ['kind', 'call', 'key', 'value'] },
@@ -165,7 +167,9 @@ const requestWithoutDeadline: fc.Arbitrary<Request> = fc.record({
 export const anyRequest: fc.Arbitrary<Request> = fc.oneof(
   requestWithoutDeadline,
   fc.record({
-    ...{ id: count, group: count, key: text },
+    id: count,
+    group: count,
+    key: text,
     op: fc.oneof(
       fc.record({ kind: literal('put'), token, value }),
       fc.record({ kind: literal('cas'), token, value, expected: value }),

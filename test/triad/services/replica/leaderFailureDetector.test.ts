@@ -106,7 +106,11 @@ describe('a failed election', () => {
     const campaignsMs: number[] = [];
     let nowMs = 0;
     const follower: LeaderFailureDetector = new LeaderFailureDetector({
-      ...{ self: 'a', members, candidates: members, times, nowMs },
+      self: 'a',
+      members,
+      candidates: members,
+      times,
+      nowMs,
       sendQuestion: ({ number }) =>
         follower.receiveAnswer({ type: 'answer', from: 'b', number, hears: false }, nowMs),
       elect: () => campaignsMs.push(nowMs),
@@ -123,7 +127,11 @@ describe('a follower that has promised a candidate', () => {
     const questionNumbers: number[] = [];
     let nowMs = 0;
     const follower = new LeaderFailureDetector({
-      ...{ self: 'a', members, candidates: members, times: timeouts, nowMs },
+      self: 'a',
+      members,
+      candidates: members,
+      times: timeouts,
+      nowMs,
       sendQuestion: ({ number }) => questionNumbers.push(number),
       elect: () => campaignsMs.push(nowMs),
     });
@@ -214,8 +222,13 @@ describe('a restarted leader whose vote would delay the next leader', () => {
   function createRestartedDetector(self: string, delaysNextLeader: boolean) {
     const sentQuestions: Question[] = [];
     const detector = new LeaderFailureDetector({
-      ...{ self, members, candidates: members, times: timeouts, nowMs: 0 },
-      ...{ sendQuestion: (question) => sentQuestions.push(question), elect: () => undefined },
+      self,
+      members,
+      candidates: members,
+      times: timeouts,
+      nowMs: 0,
+      sendQuestion: (question) => sentQuestions.push(question),
+      elect: () => undefined,
       voteDelaysLeader: () => delaysNextLeader,
     });
     const timeOfNextQuestion = (fromMs: number): number => {

@@ -26,7 +26,10 @@ beforeEach(async () => {
   const callbacks = { onFull: noop, onFailed: noop };
   const disk = memoryDisk();
   storage = await NodeStorage.open({
-    ...{ disk, itemsFolder: undefined, clock: realClock, ...callbacks },
+    disk,
+    itemsFolder: undefined,
+    clock: realClock,
+    ...callbacks,
   });
   const options = { region, node: 'n2', storage, clock: realClock, send, markDirty: noop };
   const hosting = new ReplicaHost(options, new Map());

@@ -39,7 +39,11 @@ beforeAll(async () => {
   deadPort = nextAddress().port;
   const regionOf = (name: string, ids: readonly string[]): RegionConfig =>
     regionSchema.parse({
-      ...{ region: name, control: nextAddress(), inMemory: true, leaseMs: 500, driftMs: 10 },
+      region: name,
+      control: nextAddress(),
+      inMemory: true,
+      leaseMs: 500,
+      driftMs: 10,
       nodes: ids.map((id) => ({ id, zone: id, address: nextAddress(), http: nextAddress() })),
       groups: [{ number: 1, members: ids.map((node) => ({ replica: `${node}-1`, node, role })) }],
     });

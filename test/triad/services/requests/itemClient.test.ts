@@ -80,8 +80,10 @@ it(
       'attribute_not_exists(n)',
     );
     const change = encodeChange({
-      ...{ kind: 'put', item: parseAttributeMap({ n: { N: '1' } }) },
-      ...{ condition, values: new Map() },
+      kind: 'put',
+      item: parseAttributeMap({ n: { N: '1' } }),
+      condition,
+      values: new Map(),
     });
     const key = `${prefix}once`;
     expect(await items.change(key, change)).toEqual({ isDone: true, seen: null });

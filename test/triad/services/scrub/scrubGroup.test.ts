@@ -28,7 +28,10 @@ it('a scrub reports no replica as different if a node could not read its copy', 
   const successfulRead = { kind: 'read', slot: 5, sum: 'a', items: 1, bytes: 1 } as const;
   const why = 'too many open files';
   const result = await new GroupScrubber({
-    ...{ group: 1, clock: realClock, signal: new AbortController().signal, archive: undefined },
+    group: 1,
+    clock: realClock,
+    signal: new AbortController().signal,
+    archive: undefined,
     links: [
       fakeLink('n1', successfulRead),
       fakeLink('n2', { kind: 'unreadable', why }),

@@ -25,7 +25,12 @@ it.each<[Step, string]>([
   ],
   [
     {
-      ...{ kind: 'prepare', token: 't', stamp: '1-a', key, change: '{}', isCheck: false },
+      kind: 'prepare',
+      token: 't',
+      stamp: '1-a',
+      key,
+      change: '{}',
+      isCheck: false,
       charge: { cost: 2, share: 3, isEnforced: true },
       returnsItem: true,
       shape: { version: 0 },

@@ -22,7 +22,10 @@ it('a request whose response stops halfway times out, with the reason', async ()
   const { port } = server.address() as AddressInfo;
   Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' });
   const store = s3Store({
-    ...{ bucket: 'some', prefix: '', forcePathStyle: true, limitMs: 200 },
+    bucket: 'some',
+    prefix: '',
+    forcePathStyle: true,
+    limitMs: 200,
     endpoint: `http://127.0.0.1:${port}`,
   });
   await expect(store.get('group-0000000001-a')).rejects.toThrow(

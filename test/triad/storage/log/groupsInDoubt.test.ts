@@ -62,7 +62,9 @@ describe('a group in doubt', () => {
       const disk = await tornDisk(lost);
       const first = await openLog(disk);
       expect([first.recovered, first.log.modeOf(group), first.log.isTorn(group)]).toEqual([
-        ...[surviving, 'quarantined', true],
+        surviving,
+        'quarantined',
+        true,
       ]);
       await expect(first.log.append(entry('x'))).rejects.toThrow('damaged');
       await first.log.resumeInDoubt(group);
@@ -71,7 +73,9 @@ describe('a group in doubt', () => {
 
       const reopened = await openLog(disk);
       expect([reopened.recovered, reopened.log.modeOf(group), reopened.log.isTorn(group)]).toEqual([
-        ...[`${surviving}d`, 'quarantined', true],
+        `${surviving}d`,
+        'quarantined',
+        true,
       ]);
       await reopened.log.resumeInDoubt(group);
       await reopened.log.append(entry('e'));
@@ -113,7 +117,9 @@ describe('a group in doubt', () => {
     };
     const { log } = await openLog(disk);
     expect([log.mode, log.modeOf(group), log.modeOf(2)]).toEqual([
-      ...['readOnly', 'quarantined', 'readOnly'],
+      'readOnly',
+      'quarantined',
+      'readOnly',
     ]);
   });
 

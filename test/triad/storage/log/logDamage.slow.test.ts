@@ -266,15 +266,13 @@ describe('a damaged log', () => {
     const forged = Buffer.alloc(200);
     const body = Buffer.alloc(16, 9);
     const fields = {
-      ...{
-        group: 0,
-        kind: 1,
-        slot: 99,
-        position: 2,
-        durableThrough: 1,
-        groupBackDistance: 1,
-        previousHeaderSum: 0,
-      },
+      group: 0,
+      kind: 1,
+      slot: 99,
+      position: 2,
+      durableThrough: 1,
+      groupBackDistance: 1,
+      previousHeaderSum: 0,
       previousOwner: { group: 0, kind: 1, slot: 98 },
       bodySum: checksum(body),
     };

@@ -40,7 +40,8 @@ async function errorOf(options: object): Promise<unknown> {
 }
 
 const failure = (name: string, message: RegExp, next: RegExp): object => ({
-  ...{ name, code: 'database' },
+  name,
+  code: 'database',
   message: expect.stringMatching(message) as string,
   next: expect.stringMatching(next) as string,
 });
@@ -168,7 +169,8 @@ describe.skipIf(!hasPostgres)(`a server ${needsPostgres}`, () => {
       execa(process.execPath, [join(root, 'dist/conformance/cli.js'), 'replay', file, ...flags], {
         cwd: join(root, 'test/toolkit/examples/stores'),
         env: { POSTGRES_URL: url },
-        ...{ reject: false, all: true },
+        reject: false,
+        all: true,
       });
 
     const replay = (url: string, ...flags: string[]) =>

@@ -96,7 +96,11 @@ export async function search(
     },
   });
   const binding: RunningBinding<ScratchPool> = {
-    ...{ name: 'cells', spec: 'Cells.tla', deterministic: true, overlap, stepMs: 60_000 },
+    name: 'cells',
+    spec: 'Cells.tla',
+    deterministic: true,
+    overlap,
+    stepMs: 60_000,
     start: (_constants, _initial, runtime) => database.pool(runtime),
     actions: Object.fromEntries(names.map((name) => [name, actions[name]![1]])),
     async observe(pool) {

@@ -78,8 +78,10 @@ describe.skipIf(executablePath === undefined)(
         const healthyOverview = overviewOf({ tables: 2 });
         await open(healthyOverview);
         expect((await texts('.tile dd')).slice(-4)).toEqual([
-          ...['30 %', '348 GB free on n3'],
-          ...['7 s', 'complete through 14:33 UTC'],
+          '30 %',
+          '348 GB free on n3',
+          '7 s',
+          'complete through 14:33 UTC',
         ]);
         expect((await texts('.disk'))[0]).toBe('disk 27 % used, 362 GB free');
         expect((await texts('[data-label="on disk"]')).sort()).toEqual(['24 GB', '99 GB']);

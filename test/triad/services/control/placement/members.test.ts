@@ -11,10 +11,18 @@ import { hasDisk } from '../../../../../src/services/region/replicaNames.ts';
 
 const address = { host: '127.0.0.1', port: 1 };
 const node = (id: string, zone: string, role: NodeEntry['role'] = 'storage'): NodeEntry => ({
-  ...{ id, zone, role, address, http: address },
+  id,
+  zone,
+  role,
+  address,
+  http: address,
 });
 const nodes = [
-  ...[node('n1', 'z1'), node('n2', 'z2'), node('n3', 'z3'), node('n4', 'z1'), node('n5', 'z2')],
+  node('n1', 'z1'),
+  node('n2', 'z2'),
+  node('n3', 'z3'),
+  node('n4', 'z1'),
+  node('n5', 'z2'),
   node('l1', 'z3', 'log'),
 ];
 const upStatus = (id: string): NodeStatus =>

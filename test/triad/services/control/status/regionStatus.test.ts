@@ -31,14 +31,29 @@ const region = regionSchema.parse({
 });
 
 const group: GroupStatus = {
-  ...{ group: 1, replica: 'n1-1', role: 'storage', phase: 'follower', serving: false },
-  ...{ leader: 'n1-1', epoch: 1, members: storage, storage, copied: 40, round: 1 },
-  ...{ log: 40, base: 0, commit: 40 },
+  group: 1,
+  replica: 'n1-1',
+  role: 'storage',
+  phase: 'follower',
+  serving: false,
+  leader: 'n1-1',
+  epoch: 1,
+  members: storage,
+  storage,
+  copied: 40,
+  round: 1,
+  log: 40,
+  base: 0,
+  commit: 40,
   logBallot: { epoch: 1, round: 1, replica: 'n1-1' },
 };
 const node = (id: string, overrides: Partial<NodeStatus>): NodeStatus => ({
-  ...{ node: id, zone: id, region: 'shop', mode: 'up', peers: [] },
-  ...{ groups: [{ ...group, replica: `${id}-1` }] },
+  node: id,
+  zone: id,
+  region: 'shop',
+  mode: 'up',
+  peers: [],
+  groups: [{ ...group, replica: `${id}-1` }],
   ...overrides,
 });
 const asLeader = { groups: [{ ...group, phase: 'leader', serving: true }] } as const;

@@ -124,7 +124,9 @@ describe('an archive', () => {
     ]);
     expect(await archive.owner()).toEqual({ region: 'shop', history: 'one', needsMarks: true });
     expect(await runArchiver(archive, 'one', { 1: leaderWith(log) })).toEqual({
-      ...{ archivedSlots: [40], failure: undefined, healthReports: [] },
+      archivedSlots: [40],
+      failure: undefined,
+      healthReports: [],
     });
   });
 

@@ -32,11 +32,9 @@ async function startNode(node: string, fresh: boolean, overrides = {}, disk = me
   const handshakes = new Handshakes({
     fetchHealth: () => Promise.reject(new Error('every handshake has a version')),
     isConnectedFrom: (other) => !disconnected.has(other),
-    ...{
-      ...common,
-      own: identity,
-      onChanged: () => void announcedHistoryIds.push(handshakes.terms.history),
-    },
+    ...common,
+    own: identity,
+    onChanged: () => void announcedHistoryIds.push(handshakes.terms.history),
     onPeerRejected: (reason) => void rejectionReasons.push(reason),
   });
   handshakes.start();

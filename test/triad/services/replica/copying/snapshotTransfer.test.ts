@@ -58,7 +58,8 @@ async function transferWithLosses(
       nowMs: () => nowMs,
       snapshot: () => source.items.snapshot(),
       metadata: () => ({ from: epochStart, base: 4, tokens }),
-      ...{ semaphore: new CopySemaphore(1), onReadError: rethrow },
+      semaphore: new CopySemaphore(1),
+      onReadError: rethrow,
       sendTo: (_, message) => {
         if (!isLost()) receiver.receive(message, 'source');
       },
@@ -118,7 +119,8 @@ async function transferWithDelay(
       return source.items.snapshot();
     },
     metadata: () => ({ from: epochStart, base: 4, tokens }),
-    ...{ semaphore: new CopySemaphore(1), onReadError: rethrow },
+    semaphore: new CopySemaphore(1),
+    onReadError: rethrow,
     sendTo: (_, message) => {
       chunkCount += 1;
       deliverLater(() => receiver.receive(message, 'source'));
@@ -168,12 +170,10 @@ describe('a snapshot transfer', () => {
     for (const otherTransferId of [3, 9]) {
       let isDone = false;
       const receiver = new SnapshotReceiver({
-        ...{
-          node: 'source',
-          permit: new CopySemaphore(1).createPermit(),
-          nowMs: () => 0,
-          sendTo: () => undefined,
-        },
+        node: 'source',
+        permit: new CopySemaphore(1).createPermit(),
+        nowMs: () => 0,
+        sendTo: () => undefined,
         install: async (_, items) => {
           for await (const { key } of items) expect(String(key)).toBe('k');
         },
@@ -237,16 +237,12 @@ describe('a snapshot transfer', () => {
     let base = 4;
     const sent: { copy: number; base: number }[] = [];
     const sender = new SnapshotSender({
-      ...{
-        nowMs: () => 0,
-        snapshot: () => items.snapshot(),
-        metadata: () => ({ from: epochStart, base, tokens }),
-      },
-      ...{
-        semaphore: new CopySemaphore(1),
-        onReadError: rethrow,
-        sendTo: (_, message) => sent.push(message),
-      },
+      nowMs: () => 0,
+      snapshot: () => items.snapshot(),
+      metadata: () => ({ from: epochStart, base, tokens }),
+      semaphore: new CopySemaphore(1),
+      onReadError: rethrow,
+      sendTo: (_, message) => sent.push(message),
     });
     const request = async (): Promise<void> => {
       sender.answerRequest({ type: 'itemsRequest', copy: 0, after: null }, 'target');
