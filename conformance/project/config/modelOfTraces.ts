@@ -16,7 +16,7 @@ import { shellWord } from '../../base/text/shellWord.ts';
 import { gunzipHead, isGzip, readDecompressed } from '../../base/io/gzip.ts';
 import { decodeText, NotUtf8Error, rejectUtf16 } from '../../base/io/utf8.ts';
 import { cfgStem } from '../../tla/tlc/cfgText.ts';
-import type { FlagModelRequest } from './flagModel/modelFlags.ts';
+import { constantNameOf, type FlagModelRequest } from './flagModel/modelFlags.ts';
 import { projectModels } from './listedModels.ts';
 import { ModelChoiceError } from './modelNames.ts';
 import { projectRoot } from './specFiles.ts';
@@ -98,21 +98,30 @@ export const seedOfTraces = (files: readonly string[], cwd: string): number | un
     '--seed',
   );
 
+/** The constants with which a trace was saved, except those that the command's own flags give. */
+export function savedConstantsOf(
+  file: string,
+  cwd: string,
+  request: FlagModelRequest | undefined,
+): FlagModelRequest['savedConstants'] {
+  const model = readModel(file, cwd);
+  if (model === undefined) return undefined;
+  const flagged = new Set(request?.constants?.map(constantNameOf));
+  const saved = flagsOf(model).constants ?? [];
+  const entries = saved.filter((entry) => !flagged.has(constantNameOf(entry)));
+  return entries.length === 0 ? undefined : { cfgName: basename(model.cfg), entries };
+}
+
 /**
- * For a command that names its model, and gives no constants. Those of the traces decide which steps
- * exist. Their other flags would replace the properties that the user expects checked.
+ * For a command that names its model. The traces' constants decide which steps exist. Their other
+ * flags would replace the properties that the user expects checked.
  */
 export function withConstantsOfTraces(
   files: readonly string[],
   cwd: string,
   request: FlagModelRequest | undefined,
 ): FlagModelRequest | undefined {
-  if (request?.constants?.length) return request;
-  const saved = files.map((file) => {
-    const model = readModel(file, cwd);
-    const entries = (model && flagsOf(model).constants) ?? [];
-    return entries.length === 0 ? undefined : { cfgName: basename(model!.cfg), entries };
-  });
+  const saved = files.map((file) => savedConstantsOf(file, cwd, request));
   const savedConstants = agreed(saved, '--constant');
   return savedConstants ? { ...request, savedConstants } : request;
 }

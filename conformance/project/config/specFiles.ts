@@ -28,7 +28,12 @@ import { adviceIfMoved, findNamedModel, ModelChoiceError, rejectSecondCfg } from
 import { extendingRoot, rootModule } from './rootModule.ts';
 import { type ProjectSettings, readProjectSettings } from './projectSettings.ts';
 import { rejectCommunityNeeds } from '../../tla/tlc/communityNeeds.ts';
-import { firstModelFlag, type SavedFiles, type FlagModelRequest } from './flagModel/modelFlags.ts';
+import {
+  constantNameOf,
+  firstModelFlag,
+  type SavedFiles,
+  type FlagModelRequest,
+} from './flagModel/modelFlags.ts';
 
 export interface SpecFiles {
   /** Absolute path of the root .tla. It may be generated: see `writtenModule`. */
@@ -130,7 +135,7 @@ function withSavedConstants(request: FlagModelRequest, found: FoundSpec): FlagMo
     moduleNames(readModule(path)),
   );
   const entries = savedConstants.entries.filter((entry) =>
-    names.some(({ introduced }) => introduced.has(/\w+/.exec(entry)?.[0] ?? '')),
+    names.some(({ introduced }) => introduced.has(constantNameOf(entry))),
   );
   return { ...request, constants: [...entries, ...constants] };
 }

@@ -15,7 +15,7 @@ import {
   orWithModelOfTraces,
   otherModelNote,
   requireModelOfTraces,
-  withConstantsOfTraces,
+  savedConstantsOf,
 } from '../../project/config/modelOfTraces.ts';
 import { findCode, withCode, type NamedCode } from '../../project/config/namedCode.ts';
 import { orWithConstantsOfTraces } from '../../checks/validate/constantsOfTraces.ts';
@@ -93,10 +93,7 @@ export async function runValidate(
   return isTraceName(word) ? run(config, undefined) : run(word, config);
 }
 
-/**
- * A trace must not choose the constants that judge it. But if it fails only for lack of those with
- * which it was saved, the user may have meant either model.
- */
+/** A trace must not choose the constants that judge it, but they may explain its violation. */
 async function validateAsNamed(
   name: string,
   traces: readonly string[],
@@ -105,16 +102,12 @@ async function validateAsNamed(
 ): Promise<Outcome> {
   const outcome = await validateWithConstants(name, traces, flags, context);
   if (outcome.report.verdict !== 'violation') return outcome;
-  const modelFlags = withConstantsOfTraces(traces, context.cwd, context.modelFlags);
-  const entries = modelFlags?.savedConstants?.entries;
-  if (entries === undefined) return outcome;
-  const asSaved = await validateWithConstants(name, traces, flags, { ...context, modelFlags });
-  if (asSaved.report.verdict === 'violation') return outcome;
-  throw new UsageError(
-    'arguments',
-    `the traces violate this model, but not the one with which they were saved: ${entries.join(', ')}`,
-    'To use that one, name only the traces. Otherwise give the values that you mean with --constant.',
-  );
+  const notes = traces.flatMap((file) => {
+    const entries = savedConstantsOf(file, context.cwd, context.modelFlags)?.entries.join(', ');
+    if (entries === undefined) return [];
+    return `note: ${file} was saved with ${entries}; to use that model, name only the trace\n`;
+  });
+  return { ...outcome, text: notes.join('') + outcome.text };
 }
 
 /** Validates traces against the model that they name. */

@@ -132,3 +132,6 @@ export function overSavedFlags(
     withoutCfg: saved.withoutCfg,
   };
 }
+
+/** The name in a value of `--constant`, such as `Max=3`. */
+export const constantNameOf = (entry: string): string => /\w+/.exec(entry)?.[0] ?? '';
