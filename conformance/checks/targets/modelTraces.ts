@@ -15,6 +15,7 @@ import {
   type ModelFacts,
 } from '../modelCheck/modelGraph.ts';
 import { GraphError } from '../../tla/graph/graphError.ts';
+import { hasQuintUnit } from '../../tla/modules/quintUnit.ts';
 import { readItf } from '../../tla/graph/traces/itf.ts';
 import { readNdjsonTrace } from '../../tla/graph/traces/ndjsonTrace.ts';
 import { SimulationReader, type Trace } from '../../tla/graph/traces/simulation.ts';
@@ -59,6 +60,7 @@ interface TraceFilesOptions {
   readonly variables: readonly string[];
   readonly parameterNames: Readonly<Record<string, readonly string[]>>;
   readonly modelValues: readonly string[];
+  readonly hasQuintUnit?: boolean;
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
@@ -113,8 +115,8 @@ function readTraceFile(file: string, options: TraceFilesOptions): TraceFile {
 }
 
 function readJsonTrace(text: string, file: string, options: TraceFilesOptions): TraceFile {
-  const { values, variables, parameterNames, modelValues } = options;
-  const readOptions = { file, values, variables, parameterNames, modelValues };
+  const { values, variables, parameterNames, modelValues, hasQuintUnit } = options;
+  const readOptions = { file, values, variables, parameterNames, modelValues, hasQuintUnit };
   const isNdjson = /\.(ndjson|jsonl)$/.test(file);
   const trace = isNdjson ? readNdjsonTrace(text, readOptions) : readItf(text, readOptions);
   if (!isNdjson) rejectDamagedTrace(text, file);
@@ -227,6 +229,7 @@ export async function fileTraces(
     variables,
     parameterNames,
     modelValues: modelValuesIn(spec),
+    hasQuintUnit: hasQuintUnit(files),
     onWarning: options.onWarning,
   });
   const traces = traceFiles.map(({ trace }) => trace);

@@ -3,6 +3,9 @@
 
 import { readStoredModule } from './readModule.ts';
 import { specClosure } from './specClosure.ts';
+import { withoutComments } from './specText.ts';
+
+const unitRecord = /\[\s*tag\s*\|->\s*"UNIT"\s*\]/;
 
 /** Whether the spec has that record, so that `{"#tup": []}` in a trace stands for it. */
 export function hasQuintUnit(spec: {
@@ -10,5 +13,5 @@ export function hasQuintUnit(spec: {
   readonly libraryPaths: readonly string[];
 }): boolean {
   const { files } = specClosure(spec.module, spec.libraryPaths);
-  return files.some((path) => /\[\s*tag\s*\|->\s*"UNIT"\s*\]/.test(readStoredModule(path)));
+  return files.some((path) => unitRecord.test(withoutComments(readStoredModule(path), ' ')));
 }
