@@ -186,7 +186,27 @@ describe('the inputs and outputs of Porcupine', () => {
       [get, { Value: '' }],
       [get, {}],
     ]);
-    expect((await check(history, { init: null })).verdict).toBe('violation');
+    expect((await check(history)).verdict).toBe('violation');
+  });
+
+  it('start without a value if an empty output differs from a zero', async () => {
+    const history = marshal([
+      [get, {}],
+      [{ ...put, Value: '' }, {}],
+      [get, { Value: '' }],
+    ]);
+    expect((await check(history)).verdict).toBe('ok');
+  });
+
+  it('leave the outcome of a cas open if its output is only an error', async () => {
+    const history = marshal([
+      [{ ...put, Value: 'w' }, {}],
+      [{ ...get, Op: 'cas', From: 'w', To: 'x' }, { Err: 'timeout' }],
+      [get, { Value: 'x' }],
+    ]);
+    expect((await check(history)).gaps).toContainEqual(
+      expect.objectContaining({ id: 'ignored-field', name: 'Output.Err' }),
+    );
   });
 
   it('may omit a zero that was written', async () => {
@@ -322,8 +342,8 @@ describe("the reports of etcd's robustness tests", () => {
     ['"CountOnly" of a range', range({ CountOnly: true })],
     ['"Lease" of a value', range({}, { Lease: 7 })],
     ['"PrevKV" of a step', transaction({ OperationsOnSuccess: [{ ...putStep, PrevKV: true }] }, 2)],
-    ['begins at revision 8', transaction({ OperationsOnSuccess: [putStep] }, 9)],
-    ['begins at revision 2', range({})],
+    ['started empty', transaction({ OperationsOnSuccess: [putStep] }, 9)],
+    ['no read at revision 1', range({})],
     ['neither an "Error" nor a "Range"', [range({})[0], { Range: null }]],
   ])('are refused with %s', async (message, exchange) => {
     await expect(check(marshal([exchange]))).rejects.toThrow(message);

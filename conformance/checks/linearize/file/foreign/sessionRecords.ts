@@ -43,11 +43,11 @@ export async function* readSessionLines(
     const id = txn === abortedId ? `line ${line}` : `${match[4]} ${txn}`;
     const isCommitted = txn !== abortedId;
     const transaction = transactions.get(id) ?? { session, microOperations: [], isCommitted, line };
-    // Every key starts as 0 in this format, and as null in ours.
-    transaction.microOperations.push([kind as 'r' | 'w', key, value === 0 ? null : value]);
+    transaction.microOperations.push([kind as 'r' | 'w', key, value]);
     transactions.set(id, transaction);
   }
-  yield* toSourceRecords(withoutInitializer([...transactions.values()]));
+  for (const record of toSourceRecords(withoutInitializer([...transactions.values()])))
+    yield { ...record, init: 0 };
 }
 
 function failInvalidLine(name: string, line: number): never {
@@ -55,11 +55,11 @@ function failInvalidLine(name: string, line: number): never {
   throw new HistoryFileError(name, line, problem);
 }
 
-/** If the first transaction writes only initial values, it merely initializes the store. */
+/** If the first transaction writes only zeros, it merely initializes the store. */
 function withoutInitializer(transactions: readonly Transaction[]): readonly Transaction[] {
   const [first, ...others] = transactions;
   const isInitializer =
-    first?.microOperations.every(([kind, , value]) => kind === 'w' && value === null) === true;
+    first?.microOperations.every(([kind, , value]) => kind === 'w' && value === 0) === true;
   return isInitializer && others.length > 0 ? others : transactions;
 }
 
