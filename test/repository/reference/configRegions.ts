@@ -1,5 +1,5 @@
 /**
- * Generates the tables of config.md. The schemas give the keys and their defaults. A key's meaning is
+ * Generates the lists of keys in config.md. The schemas give the keys and their defaults. A key's meaning is
  * its doc comment, which editors show too. A comment ends with `Default: …` if the code applies that
  * default after parsing.
  */
@@ -8,7 +8,7 @@ import ts from 'typescript';
 import { z } from 'zod';
 import { configSchema } from '../../../conformance/config.ts';
 import { modelsSchema, mutantsSchema } from '../../../conformance/project/config/manifests.ts';
-import { code, table, type Regions } from './markdown.ts';
+import { bullets, code, type Regions } from './markdown.ts';
 
 interface JsonSchema {
   readonly properties?: Readonly<Record<string, JsonSchema>>;
@@ -46,12 +46,11 @@ const nestedVariables: Readonly<Record<string, string>> = {
 };
 
 function defaultOf(parent: JsonSchema, key: string): string {
-  if (parent.required?.includes(key) === true) return 'required';
   const { default: value, properties } = parent.properties![key]!;
   return value === undefined || properties !== undefined ? '' : code(JSON.stringify(value));
 }
 
-function keyRows(schema: JsonSchema, declaration: string, prefix = ''): string[][] {
+function keyItems(schema: JsonSchema, declaration: string, prefix = ''): string[] {
   return Object.entries(schema.properties ?? {}).flatMap(([key, field]) => {
     const path = `${declaration}.${key}`;
     const comment = comments.get(path);
@@ -59,15 +58,17 @@ function keyRows(schema: JsonSchema, declaration: string, prefix = ''): string[]
     const [meaning = '', defaultText = defaultOf(schema, key)] = comment
       .replace(/\.$/, '')
       .split('. Default: ');
+    const mark = schema.required?.includes(key) === true ? ' (required)' : '';
+    const ending = defaultText === '' ? '' : ` Default: ${defaultText}.`;
     return [
-      [code(prefix + key), meaning, defaultText],
-      ...keyRows(field, nestedVariables[path] ?? path, `${prefix}${key}.`),
+      `${code(prefix + key)}${mark}: ${meaning}.${ending}`,
+      ...keyItems(field, nestedVariables[path] ?? path, `${prefix}${key}.`),
     ];
   });
 }
 
-const keyTable = (schema: JsonSchema, variable: string): string =>
-  table(['Key', 'Meaning', 'Default'], keyRows(schema, variable));
+const keyList = (schema: JsonSchema, variable: string): string =>
+  bullets(keyItems(schema, variable));
 
 const inputOf = (schema: z.ZodType): JsonSchema =>
   z.toJSONSchema(schema, { io: 'input' }) as JsonSchema;
@@ -78,14 +79,14 @@ export function configRegions(): Regions {
   const config = inputOf(configSchema);
   const manifest = inputOf(modelsSchema);
   return {
-    config: keyTable(config, 'configSchema'),
-    specDirectories: keyTable(entryOf(config, 'specDirectories'), 'specDirectorySchema'),
-    races: keyTable(entryOf(config, 'races'), 'racesSchema'),
-    clusters: keyTable(entryOf(config, 'clusters'), 'clusterSchema'),
-    manifest: keyTable(manifest, 'modelsSchema'),
-    models: keyTable(entryOf(manifest, 'models'), 'modelRowFields'),
-    proofs: keyTable(entryOf(manifest, 'proofs'), 'proofRow'),
-    combinations: keyTable(entryOf(manifest, 'combinations'), 'combinationsRow'),
-    mutants: keyTable(inputOf(mutantsSchema).items!, 'mutantsSchema'),
+    config: keyList(config, 'configSchema'),
+    specDirectories: keyList(entryOf(config, 'specDirectories'), 'specDirectorySchema'),
+    races: keyList(entryOf(config, 'races'), 'racesSchema'),
+    clusters: keyList(entryOf(config, 'clusters'), 'clusterSchema'),
+    manifest: keyList(manifest, 'modelsSchema'),
+    models: keyList(entryOf(manifest, 'models'), 'modelRowFields'),
+    proofs: keyList(entryOf(manifest, 'proofs'), 'proofRow'),
+    combinations: keyList(entryOf(manifest, 'combinations'), 'combinationsRow'),
+    mutants: keyList(inputOf(mutantsSchema).items!, 'mutantsSchema'),
   };
 }

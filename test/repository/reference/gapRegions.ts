@@ -1,15 +1,13 @@
-/** Generates the tables of gap-ids.md. */
+/** Generates the lists of gap-ids.md. */
 import { gapTables } from '../../toolkit/base/verdict/gapTables.ts';
-import { code, prose, table, type Regions } from './markdown.ts';
+import { bullets, code, prose, type Regions } from './markdown.ts';
 
 export function gapRegions(): Regions {
   const sections = gapTables.flatMap(({ title, kinds }) => {
-    const rows = Object.entries(kinds).map(([id, kind]) => [
-      code(id),
-      kind.class,
-      prose(kind.meaning),
-    ]);
-    return [`## ${title}`, table(['Id', 'Class', 'Meaning'], rows)];
+    const items = Object.entries(kinds).map(
+      ([id, kind]) => `${code(id)} (${kind.class}): ${prose(kind.meaning)}`,
+    );
+    return [`## ${title}`, bullets(items)];
   });
   return { gaps: sections.join('\n\n') };
 }

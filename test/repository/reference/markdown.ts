@@ -8,12 +8,8 @@ export function prose(text: string): string {
   return parts.map((part) => (part.startsWith('`') ? part : convert(part))).join('');
 }
 
-/** The columns are not aligned, so that a change to one row changes one line. */
-export function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
-  return [headings, headings.map(() => '---'), ...rows]
-    .map((cells) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`)
-    .join('\n');
-}
+export const bullets = (items: readonly string[]): string =>
+  items.map((item) => `- ${item}`).join('\n');
 
 /** The generated parts of a page, by the names in their markers. */
 export type Regions = Readonly<Record<string, string>>;
