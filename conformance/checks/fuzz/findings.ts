@@ -151,7 +151,7 @@ class Accounting {
     return { ...withSubject({ claims, gaps: this.#gaps }, subject), checked, notChecked };
   }
 
-  #claimsWithFailure(): readonly Claim[] {
+  #claimsWithFailure(): Omit<Claim, 'scope' | 'subject'>[] {
     const { failure } = this.#result;
     if (failure === undefined) return this.#claims;
     const { name, summary: violation } = failure;
