@@ -6,6 +6,7 @@ import { checkModel } from '../../conformance/checks/modelCheck/checkModel.ts';
 import { loadConfig } from '../../conformance/config.ts';
 import { loadProject } from '../../conformance/project/config/bindModels.ts';
 import { specLibraries } from '../specLibraries.ts';
+import { deferredIf } from '../tier.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
 
 const transpiled = cacheFolder('transpiled');
@@ -13,8 +14,13 @@ const config = await loadConfig(join(import.meta.dirname, '../../bisim.config.ts
 const { models } = await loadProject(config, transpiled);
 const temporalModels = models.filter(({ row }) => row.mode === 'liveness' && row.tier !== 'long');
 
-describe.skipIf(!hasJava)('TLC, with an audit or its own search,', () => {
-  it.each(temporalModels)('confirms the liveness of $name', async ({ module, cfg }) => {
+/** Smaller models of the same specs remain in the gate. */
+const largest =
+  /^MC(Change-Live|Failover-(Drift|Fsync)|Fixed-LivePut|Healer-(Five|Hosts|Links|Spare))$/;
+
+describe.skipIf(!hasJava).for(temporalModels)('TLC, with an audit or its own search,', (model) => {
+  const { name, module, cfg } = model;
+  it(`confirms the liveness of ${name}`, deferredIf(largest.test(name)), async () => {
     const { search, secondOpinion } = await checkModel(
       { module, cfg, libraryPaths: specLibraries },
       { checker: 'auto', timeoutMs: 170_000, memoryMb: 1_024, tlcDefaults: { tiny: true } },
