@@ -1,4 +1,4 @@
-/** Follows "Break a guard of Paxos" of README.md, in a copy of the repository. */
+/** Follows the two sections of README.md that break a guard of Paxos, in a copy of the repository. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -13,9 +13,9 @@ const repository = resolve(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
 const { scripts } = JSON.parse(read('package.json'));
 const section = read('README.md').split('\n## Break a guard of Paxos\n')[1]!;
-const [guard, replayCommand, quoted, exploreCommand] = [
-  ...section.matchAll(/^```.+\n([^]*?)^```/gm),
-].map(([, block]) => block!) as [string, string, string, string];
+const blocks = [...section.matchAll(/^```.+\n([^]*?)^```/gm)].map(([, block]) => block!);
+const [guard, replayCommand, quoted, exploreCommand] = blocks as [string, string, string, string];
+const [guardOfSpec, checkCommand, quotedHistory] = blocks.slice(4) as [string, string, string];
 
 const falseGuard = 'EpochOpen(r) => waits[r] = {}';
 const election = ['prepare', 'promise', 'join', 'accepted'];
@@ -119,4 +119,13 @@ describe.skipIf(!hasJava)('the walkthrough (needs Java)', { timeout: 300_000 }, 
       expect((await explorer).exitCode).toBe(130);
     },
   );
+
+  it('prints the quoted history once the spec lacks the guard', async () => {
+    const file = /^```tla from=(.+)/m.exec(section)![1]!;
+    writeFileSync(join(copy, file), read(file).replace(guardOfSpec, ''));
+
+    const { exitCode, stdout, stderr } = await bisim(checkCommand, (await testJar()).path);
+    expect(exitCode, stdout + stderr).toBe(1);
+    expect(stdout).toContain(quotedHistory);
+  });
 });
