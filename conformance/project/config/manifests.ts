@@ -4,7 +4,7 @@
  * entry of such a list, and its `tier` says which runs of `verify` check it. Parsing is strict, so
  * a misspelt key is an error instead of falling back to a default.
  *
- * The comments and defaults of the keys also make the tables of docs/bisim/reference/config.md.
+ * The comments and defaults of the keys also make the lists of docs/bisim/reference/config.md.
  */
 import { z } from 'zod';
 import { UsageError } from '../../base/errors/usageError.ts';
