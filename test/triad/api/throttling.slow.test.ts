@@ -198,9 +198,15 @@ it('serves a transaction that costs more than the ceiling of its one partition',
   const TransactItems = ['a', 'b', 'c'].map((k) => ({
     Put: { TableName, Item: itemOf(k, 300_000) },
   }));
+  const startMs = performance.now();
   expect((await send('TransactWriteItems', { TransactItems })).status).toBe(200);
-  const { json } = await send('PutItem', { TableName, Item: itemOf('d') });
-  expect(json['__type']).toMatch('ProvisionedThroughputExceededException');
+  for (;;) {
+    const { status, json } = await send('PutItem', { TableName, Item: itemOf('d') });
+    if (status === 200) break;
+    expect(json['__type']).toMatch('ProvisionedThroughputExceededException');
+  }
+  // The partition first repays about 760 units. A slow machine may have taken that long anyway.
+  expect(performance.now() - startMs).toBeGreaterThan(700);
 });
 
 it('acknowledges a transaction retried with its token, even if the write capacity is exhausted', async () => {
