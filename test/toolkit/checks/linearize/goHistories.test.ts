@@ -198,6 +198,23 @@ describe('the inputs and outputs of Porcupine', () => {
     expect((await check(history)).verdict).toBe('ok');
   });
 
+  it.each([
+    ['ok', 'y'],
+    ['violation', 'z'],
+  ])('are empty if they have only an unset error: %s', async (verdict, Value) => {
+    const cas = { ...get, Op: 'cas' };
+    const history = marshal([
+      [{ ...put, Value: 'x' }, { Err: '' }],
+      [
+        { ...cas, From: 'x', To: 'y' },
+        { Ok: true, Err: '' },
+      ],
+      [{ ...cas, From: Value === 'z' ? 'y' : 'q', To: 'z' }, { Err: '' }],
+      [get, { Value, Err: '' }],
+    ]);
+    expect((await check(history)).verdict).toBe(verdict);
+  });
+
   it('leave the outcome of a cas open if its output is only an error', async () => {
     const history = marshal([
       [{ ...put, Value: 'w' }, {}],
