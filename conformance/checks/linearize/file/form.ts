@@ -102,7 +102,7 @@ export interface Revision extends Pick<HistoryForm, 'keys' | 'arguments'> {
   readonly hasEnvelopes?: true;
   /** Porcupine's writes return a flag that is sometimes true, so that false has a meaning. */
   readonly hasWriteFlags?: true;
-  /** The zero value that Porcupine's writes store, and that its reads omit from their outputs. */
+  /** The zero value that Porcupine's keys can hold, and that its reads omit from their outputs. */
   readonly omittedZero?: unknown;
   /** The processes whose events are skipped. */
   readonly nonClients?: ReadonlySet<unknown>;

@@ -237,6 +237,41 @@ describe('the inputs and outputs of Porcupine', () => {
     expect(await verdictOf(history.toSpliced(2, 1))).toBe('violation');
   });
 
+  it.each([
+    ['ok', true, 1],
+    ['violation', true, 2],
+    ['violation', false, 1],
+  ])('give %s if a first cas from zero returns %s, and a read %d', async (verdict, Ok, Value) => {
+    const history = marshal([
+      [get, {}],
+      [{ Op: 'cas', Key: 'a', From: 0, To: 1 }, { Ok }],
+      [get, { Value }],
+    ]);
+    expect(await verdictOf(history)).toBe(verdict);
+    expect(await verdictOf(history.slice(1))).toBe(verdict);
+  });
+
+  it('may omit a zero that is declared as the initial value', async () => {
+    const history = marshal([
+      [get, {}],
+      [{ ...put, Value: 1 }, {}],
+      [get, { Value: 1 }],
+      [get, {}],
+    ]);
+    expect((await check(history.slice(0, 3), { init: 0 })).verdict).toBe('ok');
+    expect((await check(history, { init: 0 })).verdict).toBe('violation');
+  });
+
+  it('start without a value if a flag tells a missing key from a zero', async () => {
+    const history = marshal([
+      [get, { Found: false, Value: 0 }],
+      [{ ...put, Value: 0 }, {}],
+      [get, { Found: true, Value: 0 }],
+    ]);
+    expect(await verdictOf(history)).toBe('ok');
+    expect(await verdictOf(history.toSpliced(1, 1))).toBe('violation');
+  });
+
   it('may mark the calls that failed in an unknown field', async () => {
     const history = marshal([
       [put, {}],
