@@ -23,6 +23,7 @@ import { runShards } from './hosts/runShards.ts';
 import { resolveCheck, type CodeCheck, type CodeRequest } from './settings/codeCheck.ts';
 import { attachConsequences } from './shard/consequences.ts';
 import { withSpecPlaces } from './triage/specPlaces.ts';
+import { rejectUnfitTraces } from './triage/unfitTraces.ts';
 
 export type { CodeRequest };
 
@@ -42,6 +43,7 @@ export async function checkCode(request: CodeRequest): Promise<CheckedCode> {
   const target = (await adapterOf(check.binding)?.prepare(loaded.target, signal)) ?? loaded.target;
   const { shards, progress } = await runShards(check, target);
   const results = mergeShards(shards, check, target);
+  await rejectUnfitTraces(check, loaded.target, results.failures);
   const findings = withModelFindings(await replayFindings(results, progress), loaded.findings);
   const failures = await explainedFailures(results);
   return { ...results, failures, findings, reason: reasonOf(results), model: loaded.model };

@@ -60,14 +60,9 @@ export function replayEnding(report: ReplayReport): Ending {
     (failure?.kind === 'history' || failure?.kind === 'restless'
       ? ''
       : "\n  To carry it as a known bug, list the saved trace in a binding's `waivers`.");
-  // Replay takes a trace's states for the model's, without asking the spec.
-  const doubt =
-    report.mode === 'trace' && failure?.kind === 'missing'
-      ? '\n  If the trace itself may be wrong, check it against the spec with bisim validate.'
-      : '';
   return {
     summary: `${subject}: ${problem}${more}`,
-    next: (failure?.next?.[0] ?? selfTestAdvice) + doubt + (canSave ? saving : ''),
+    next: (failure?.next?.[0] ?? selfTestAdvice) + (canSave ? saving : ''),
     repeat: failure?.repeat,
   };
 }

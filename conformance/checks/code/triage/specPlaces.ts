@@ -15,10 +15,9 @@ import { loadSyntax } from '../../../tla/spec/loadSpec.ts';
 import { spanLocation } from '../../../tla/spec/syntax.ts';
 import type { Conjunct } from '../../../tla/value/conjunct.ts';
 import { diagnoseRuns } from '../../validate/validateTraces.ts';
-import { ValueTable } from '../../../tla/value/table.ts';
-import { ValueError } from '../../../tla/value/valueError.ts';
 import { isJavaPresent } from '../../../tla/tlc/java.ts';
 import { MessageSteps } from '../../../tla/transitions/messageSteps.ts';
+import { stepRun } from './stepRun.ts';
 import { withMessages } from './receivedMessages.ts';
 import { modelSource, type SpecSource } from '../../targets/modelSource.ts';
 import { type Receipt, type ReplayFailure, isMismatch } from '../../../results/replay/failure.ts';
@@ -101,26 +100,8 @@ function excerptOf({ module, libraryPaths }: SpecFiles, part: Conjunct): Excerpt
 
 /** Converts a forbidden step into a run of one event. Any other failure gives none. */
 function runOf(failure: ReplayFailure): Run[] {
-  if (failure.kind !== 'forbidden') return [];
-  const { action, args = [], state, after = {}, enabled, overlap, receipt } = failure;
-  if (action === undefined || !state || !enabled) return [];
-  const table = new ValueTable();
-  const parseValues = (texts: readonly (readonly [string, string])[]) =>
-    new Map(texts.map(([name, text]) => [name, table.value(table.parse(text))]));
-  const location = { file: 'the failure', line: 1 };
-  try {
-    const start = { ...location, values: parseValues(Object.entries(state)), isSnapshot: true };
-    const message = receipt ? [receipt.message] : [];
-    const parsedArgs = parseValues([...args, ...message].map(({ name, value }) => [name, value]));
-    // With `hasSpareArgs`, arguments that the spec's action does not take are ignored.
-    const call = { actions: [action], args: [parsedArgs], hasSpareArgs: true };
-    // The state after overlapping calls is not the result of one step.
-    const results = [...parseValues(overlap ? [] : Object.entries(after))];
-    const changed = new Map(results.map(([name, value]) => [name, { kind: 'is', value } as const]));
-    const event = { ...location, ...call, clock: 1, process: '', changed, partial: true };
-    return [{ starts: [start], events: [event] }];
-  } catch (error) {
-    if (error instanceof ValueError) return [];
-    throw error;
-  }
+  const { kind, action, after = {}, enabled, overlap } = failure;
+  if (kind !== 'forbidden' || action === undefined || !enabled) return [];
+  // The state after overlapping calls is not the result of one step.
+  return stepRun(failure, overlap ? {} : after);
 }
