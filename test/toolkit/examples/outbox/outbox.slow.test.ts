@@ -46,10 +46,14 @@ it.skipIf(!hasJava)(
   },
 );
 
-it.skipIf(!hasJava)('says that an undeclared fault ends a race', { timeout: 120_000 }, async () => {
-  const project = projectWith(source);
-  const binding = readFileSync(join(project.root, 'binding.ts'), 'utf8');
-  project.write({ 'binding.ts': binding.replace('faults: 0, ', '') });
-  const { stdout } = await runInProcess(project, [...replay, '--verbose']);
-  expect(stdout).toContain('the system was not checked at rest after an injected fault');
-});
+it.skipIf(!hasJava)(
+  'says that an undeclared fault ends a race',
+  { tags: 'full', timeout: 120_000 },
+  async () => {
+    const project = projectWith(source);
+    const binding = readFileSync(join(project.root, 'binding.ts'), 'utf8');
+    project.write({ 'binding.ts': binding.replace('faults: 0, ', '') });
+    const { stdout } = await runInProcess(project, [...replay, '--verbose']);
+    expect(stdout).toContain('the system was not checked at rest after an injected fault');
+  },
+);

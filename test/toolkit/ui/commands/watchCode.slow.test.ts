@@ -142,20 +142,24 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     },
   );
 
-  it('gives a run nothing of the globals, environment and packages of an earlier one', async () => {
-    const use = `import { memory } from 'memory';
+  it(
+    'gives a run nothing of the globals, environment and packages of an earlier one',
+    { tags: 'full' },
+    async () => {
+      const use = `import { memory } from 'memory';
       const kept = [globalThis, process.env, memory];
       export const written = (c: string) => (kept.some((each) => each.isSet) ? c : 'none');`;
-    const project = createProject({
-      'node_modules/memory/package.json': '{"type":"module","main":"index.js"}',
-      'node_modules/memory/index.js': 'export const memory = {};',
-      'src/helper.ts': `${use}\nfor (const each of kept) each.isSet = 'yes';`,
-    });
-    const watcher = startWatching(project, commands.replay);
-    expect((await watcher.result()).verdict).toBe('ok');
-    project.write({ 'src/helper.ts': use });
-    expect((await watcher.result()).verdict).toBe('FAILED');
-  });
+      const project = createProject({
+        'node_modules/memory/package.json': '{"type":"module","main":"index.js"}',
+        'node_modules/memory/index.js': 'export const memory = {};',
+        'src/helper.ts': `${use}\nfor (const each of kept) each.isSet = 'yes';`,
+      });
+      const watcher = startWatching(project, commands.replay);
+      expect((await watcher.result()).verdict).toBe('ok');
+      project.write({ 'src/helper.ts': use });
+      expect((await watcher.result()).verdict).toBe('FAILED');
+    },
+  );
 
   it(
     'runs the next version of a preloaded module, and of one with a computed name',
@@ -281,7 +285,7 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     expect((await watcher.result()).verdict).toBe('ERROR');
   });
 
-  it('has a result for code that rewrites what it reads', async () => {
+  it('has a result for code that rewrites what it reads', { tags: 'full' }, async () => {
     const rewrite = "fs.writeFileSync('runs.txt', `${fs.readFileSync('runs.txt')}.`) ?? ''";
     const project = createProject({ 'runs.txt': '', 'src/helper.ts': prefixed(rewrite) });
     const { verdict, stdout } = await startWatching(project, commands.replay).result();
@@ -300,7 +304,7 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     expect((await watcher.result()).verdict).toBe('ok');
   });
 
-  it('reports its checks before its mutants', async () => {
+  it('reports its checks before its mutants', { tags: 'full' }, async () => {
     const watcher = startWatching(createProject(), commands.verify);
     expect((await watcher.result()).stderr).toMatch(/So far: every check has passed[^]*killed/);
   });
@@ -316,20 +320,24 @@ describe.skipIf(!hasJava)('a watcher of code', () => {
     expect((await watchers[1]!.result()).stdout).toContain('unchanged');
   });
 
-  it('sees the reads of a preloaded module, and leaves NODE_OPTIONS alone', async () => {
-    const options = '--require ./preload.cjs';
-    const project = createProject({
-      'preload.cjs': "globalThis.read = require('node:fs').readFileSync;",
-      'prefix.txt': '',
-      'src/helper.ts': prefixed(
-        `globalThis.read('prefix.txt') + process.env.NODE_OPTIONS.replace('${options}', '')`,
-      ),
-    });
-    const watcher = startWatching(project, commands.replay, { NODE_OPTIONS: options });
-    expect((await watcher.result()).verdict).toBe('ok');
-    project.write({ 'prefix.txt': '!' });
-    expect((await watcher.result()).verdict).toBe('FAILED');
-  });
+  it(
+    'sees the reads of a preloaded module, and leaves NODE_OPTIONS alone',
+    { tags: 'full' },
+    async () => {
+      const options = '--require ./preload.cjs';
+      const project = createProject({
+        'preload.cjs': "globalThis.read = require('node:fs').readFileSync;",
+        'prefix.txt': '',
+        'src/helper.ts': prefixed(
+          `globalThis.read('prefix.txt') + process.env.NODE_OPTIONS.replace('${options}', '')`,
+        ),
+      });
+      const watcher = startWatching(project, commands.replay, { NODE_OPTIONS: options });
+      expect((await watcher.result()).verdict).toBe('ok');
+      project.write({ 'prefix.txt': '!' });
+      expect((await watcher.result()).verdict).toBe('FAILED');
+    },
+  );
 
   it(
     'has a result, with a note, if a child rewrites what the code reads',

@@ -223,7 +223,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     expect(all).toMatch(expectedResults.atImport);
   });
 
-  it("lets Vitest's hooks write, and choose the server of a suite", async () => {
+  it("lets Vitest's hooks write, and choose the server of a suite", { tags: 'full' }, async () => {
     const cwd = writeProject({
       'plain.js': application({}),
       'plainRaces.js': binding('plain'),
@@ -299,7 +299,7 @@ describe.skipIf(!hasPostgres)(`the real database ${needsPostgres}`, { timeout: 6
     expect(all).not.toContain(password);
   });
 
-  it('saves a test that names its binding instead of importing it', async () => {
+  it('saves a test that names its binding instead of importing it', { tags: 'full' }, async () => {
     const cwd = writeProject({
       'racy.js': `export async function sell(pool) {
         const { rows } = await pool.query('TABLE stock');
