@@ -74,6 +74,12 @@ it('selects every tag with --full, and says how to continue that run', () => {
   expect(stdout).toContain('To continue: .ci/run --full store\n');
 });
 
+it('runs every model with --full', () => {
+  expect(runCi(['--full', 'models']).commands).toEqual([
+    'verify:rest -- --checker engine --reporter json=reports/verify-rest.json',
+  ]);
+});
+
 it('runs one stage alone', () => {
   expect(runCi(['lint'])).toMatchObject({
     status: 0,
@@ -110,7 +116,7 @@ it('runs shards, each with a report of its own', () => {
     commands: [
       'test:store -- --shard 1/3 --tags-filter !full --outputFile.json=reports/vitest-store-1-of-3.json',
       'test:store -- --shard 3/3 --tags-filter !full --outputFile.json=reports/vitest-store-3-of-3.json',
-      'verify:rest -- --checker engine --shard 2/4 --reporter json=reports/verify-rest-2-of-4.json',
+      'verify:rest -- --checker engine --except MCOverlap-Failover --shard 2/4 --reporter json=reports/verify-rest-2-of-4.json',
     ],
     lastLine: '5 passed, 0 failed',
   });

@@ -56,7 +56,7 @@ function updateLines({ file, update, stale }: BaselineReport): string[] {
   if (stale !== undefined) return [change];
   return [
     `${change} It left out checks, so it kept the entries that those may need.`,
-    'A full update needs --tier long, no --only or --shard, and no skipped check or unmeasured code.',
+    'A full update needs --tier long, no --only, --except or --shard, and no skipped check or unmeasured code.',
   ];
 }
 

@@ -77,7 +77,7 @@ export class LastPasses {
       .map(({ name, path }) => ({ names: [name], models: [], path }));
     this.#checks = [...bindings, ...races];
     // A part of a project accepts gaps that the whole does not.
-    const extent = [request.tier === 'long', request.only, request.shard];
+    const extent = [request.tier === 'long', request.only, request.except, request.shard];
     const setUp = [codeVersion(project.root, codeClosure(configPath)).hash];
     // A package may load another that it does not declare.
     const lockfiles = packageFilesOf(project.root).filter((path) => existsSync(path));

@@ -48,7 +48,7 @@ export interface Run extends Checks {
   readonly guards?: VerifyRun['guards'];
   readonly environment?: VerifyRun['environment'];
   readonly tier: TierSelection;
-  /** False if `--only` was given. */
+  /** False if `--only` or `--except` was given. */
   readonly complete: boolean;
   readonly interrupted: boolean;
   readonly bail?: VerifyRun['bail'];

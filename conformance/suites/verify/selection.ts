@@ -1,6 +1,6 @@
 /**
- * Decides which checks a run of `verify` makes, from its tier, `--only` and `--shard`. This needs
- * only the manifests, so it happens before any binding is loaded.
+ * Decides which checks a run of `verify` makes, from its tier, `--only`, `--except` and `--shard`.
+ * This needs only the manifests, so it happens before any binding is loaded.
  */
 import { UsageError } from '../../base/errors/usageError.ts';
 import { includesTier, tiers, type Tier, type TierSelection } from '../../base/limits/tiers.ts';
@@ -24,6 +24,8 @@ export interface SelectionOptions {
   readonly tier: TierSelection;
   /** Selects the models whose name or directory contains one of these texts, and their mutants. Default: all. */
   readonly only?: readonly string[];
+  /** The names of checks to leave out. */
+  readonly except?: readonly string[];
   readonly isTierExplicit?: boolean;
   readonly shard?: Shard | undefined;
   /** The checks of `shard`, which `select` computes. */
@@ -57,9 +59,10 @@ export function select<Options extends SelectionOptions>(
     ...project.races.map(selectableRaces),
     ...project.clusters.map(selectableCluster),
   ];
-  const { only = [] } = request;
-  if (only.length === 0) requireSelection(checks, unsharded);
-  for (const text of only) requireSelection(checks, { ...unsharded, only: [text] });
+  const { only = [], except = [] } = request;
+  for (const name of except) requireCheck(checks, name);
+  if (only.length === 0) requireSelection(checks, { ...unsharded, except: [] });
+  for (const text of only) requireSelection(checks, { ...unsharded, only: [text], except: [] });
   const selected = checks.filter((check) => whyNotSelected(check, unsharded) === undefined);
   const shardNames =
     request.shard && namesInShard(selected.map(shardedCheckOf(project)), request.shard);
@@ -112,6 +115,8 @@ function matches({ name, specDirectory }: Selectable, text: string): boolean {
  */
 export function whyNotSelected(check: Selectable, options: SelectionOptions): Skip | undefined {
   const { tier, only = [], isTierExplicit = false, shardNames, unchangedNames } = options;
+  if (options.except?.includes(check.name))
+    return { reason: 'left out by --except', cause: 'only' };
   const matching = only.filter((text) => matches(check, text));
   if (only.length > 0 && matching.length === 0)
     return { reason: `not chosen by --only ${only.join(', ')}`, cause: 'only' };
@@ -124,6 +129,17 @@ export function whyNotSelected(check: Selectable, options: SelectionOptions): Sk
   return unchangedNames?.has(check.name) === true
     ? { reason: 'unchanged since the last pass', cause: 'unchanged' }
     : undefined;
+}
+
+/** Whether the user has not chosen among the checks of the tier. */
+export const isComplete = ({ only = [], except = [] }: SelectionOptions): boolean =>
+  only.length + except.length === 0;
+
+function requireCheck(checks: readonly Selectable[], name: string): void {
+  const names = checks.map((check) => check.name);
+  if (names.includes(name)) return;
+  const next = `Use a whole name, of which the nearest are ${nearNames(name, names, 5).join(', ')}.`;
+  throw new UsageError('only', `--except ${name} names no check`, next);
 }
 
 /** Throws if the tier or one `--only` selects nothing, so that a misspelt name does not pass. */

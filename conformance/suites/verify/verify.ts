@@ -32,7 +32,7 @@ import { loadSelected } from './loadSelected.ts';
 import { withMutantsLast } from './mutantsLast.ts';
 import { plan } from './plan.ts';
 import { selectedSources } from './selectedSources.ts';
-import type { SelectionOptions } from './selection.ts';
+import { isComplete, type SelectionOptions } from './selection.ts';
 import type { SummaryInput } from './summary.ts';
 import type { TaskResult } from './task.ts';
 import { readGuardRecord } from './guardRecord.ts';
@@ -51,6 +51,7 @@ export interface VerifyRequest {
   readonly config?: string;
   readonly tier: TierSelection;
   readonly only: readonly string[];
+  readonly except?: readonly string[];
   /** Replaces the `seed` of the project's config. */
   readonly seed?: number | undefined;
   /** Whether `tier` also limits the models that `only` selects by name. Default: false. */
@@ -149,7 +150,7 @@ export async function verifyProject(
         tlc: jar?.version ?? null,
         node: process.versions.node,
       },
-      complete: options.only.length === 0,
+      complete: isComplete(options),
       shard: options.shard,
       policy: options.gaps ?? project.gaps,
       interrupted: options.signal.aborted,

@@ -1,8 +1,6 @@
 /** Tells a listener how the tasks of `verify` proceed, and which verdicts they have reached so far. */
-import type { TierSelection } from '../../base/limits/tiers.ts';
 import { conclude } from '../../base/verdict/conclude.ts';
 import type { GapPolicy } from '../../base/verdict/gapPolicy.ts';
-import type { Shard } from '../../base/collections/shard.ts';
 import type { Project } from '../../project/config/project.ts';
 import { checksOf, verdictWord } from '../../results/verify/protocolChecks.ts';
 import type { OmittedTier } from '../../results/schemas/verifyReport.ts';
@@ -11,6 +9,7 @@ import { EarlyVerdicts, type EarlyVerdict } from './earlyVerdicts.ts';
 import { judgesMutants } from './mutantsLast.ts';
 import type { Plan } from './plan.ts';
 import { taskFindings } from './runFindings.ts';
+import { isComplete, type SelectionOptions } from './selection.ts';
 import type { Task, TaskResult } from './task.ts';
 import type { VerifyRun } from '../../results/verify/verifyRun.ts';
 
@@ -20,11 +19,8 @@ export interface VerifyProgressInput {
   readonly titles: ReadonlyMap<string, string>;
   readonly planned: Plan & { readonly omitted: OmittedTier[] };
   readonly bail?: Bail | undefined;
-  readonly options: {
+  readonly options: SelectionOptions & {
     readonly signal: AbortSignal;
-    readonly tier: TierSelection;
-    readonly only: readonly string[];
-    readonly shard?: Shard | undefined;
     readonly gaps?: GapPolicy | undefined;
     readonly isWatched?: boolean | undefined;
   };
@@ -79,7 +75,7 @@ export function makeVerifyProgress(
   const { signal, tier, shard } = options;
   const { tasks, skipped, omitted } = planned;
   const policy = options.gaps ?? project.gaps;
-  const complete = options.only.length === 0;
+  const complete = isComplete(options);
   const verdicts = new EarlyVerdicts(
     { project, titles, skipped, omitted, tier, shard, policy, complete },
     tasks.map(({ task }) => task),

@@ -32,6 +32,7 @@ const optionNames = exhaustiveFieldList<VerifyOptions>()([
   'config',
   'tier',
   'only',
+  'except',
   'seed',
   'isTierExplicit',
   'changed',

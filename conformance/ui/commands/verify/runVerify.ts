@@ -67,6 +67,7 @@ function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<Ve
     engineTimeoutMs: flags.engineTimeout && flags.engineTimeout * 1000,
     ...(config === undefined ? {} : { config }),
     only: only.map((text) => (text.endsWith('.cfg') ? cfgStem(text) : text)),
+    except: flags.except ?? [],
     seed,
     ...(jar === undefined ? {} : { jar }),
   };
