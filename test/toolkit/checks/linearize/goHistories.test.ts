@@ -272,6 +272,22 @@ describe('the inputs and outputs of Porcupine', () => {
     expect(await verdictOf(history.toSpliced(1, 1))).toBe('violation');
   });
 
+  it('are refused if a found key has no value, and may hold a zero', async () => {
+    const history = marshal([
+      [{ ...put, Value: 0 }, {}],
+      [get, { Found: true }],
+    ]);
+    await expect(check(history)).rejects.toThrow('may mean zero or a missing key');
+  });
+
+  it('do not start with a zero for a cas if reads have a flag for a missing key', async () => {
+    const history = marshal([
+      [{ Op: 'cas', Key: 'a', From: 0, To: 1 }, { Ok: true }],
+      [get, { Found: true, Value: 1 }],
+    ]);
+    expect(await verdictOf(history)).toBe('violation');
+  });
+
   it('may mark the calls that failed in an unknown field', async () => {
     const history = marshal([
       [put, {}],
