@@ -100,8 +100,9 @@ function excerptOf({ module, libraryPaths }: SpecFiles, part: Conjunct): Excerpt
 
 /** Converts a forbidden step into a run of one event. Any other failure gives none. */
 function runOf(failure: ReplayFailure): Run[] {
-  const { kind, action, after = {}, enabled, overlap } = failure;
-  if (kind !== 'forbidden' || action === undefined || !enabled) return [];
+  if (failure.kind !== 'forbidden') return [];
+  const { action, after = {}, enabled, overlap } = failure;
+  if (action === undefined || !enabled) return [];
   // The state after overlapping calls is not the result of one step.
   return stepRun(failure, overlap ? {} : after);
 }
