@@ -1,14 +1,13 @@
 /** Finds the random choices of a model, and those that TLC gets wrong. */
 import { positionText } from '../../tla/modules/origin.ts';
 import { readModule } from '../../tla/modules/readModule.ts';
+import { randomOperator } from '../../tla/modules/repeatable.ts';
 import { loadSyntax } from '../../tla/spec/loadSpec.ts';
 import { descendants } from '../../tla/spec/mistakes/assignments.ts';
 import type { Definition, SpecSyntax } from '../../tla/spec/syntax.ts';
 import { child, childText, type XmlElement } from '../../tla/spec/xml.ts';
 import type { CheckContext } from './checkTypes.ts';
 import { modelSource } from './engineSearch.ts';
-
-const randomOperator = /Random(Element|Subset|SetOfSubsets)/;
 
 /** Whether the definitions that the cfg names use a random operator. Others do not affect the search. */
 export async function choosesAtRandom(context: CheckContext): Promise<boolean> {

@@ -69,6 +69,7 @@ import {
 } from './verdict.ts';
 import { rejectedRun, type RejectedRun } from './rejectedRun.ts';
 import { lineText } from '../../tla/modules/origin.ts';
+import { refuseRandomSpec } from './randomSpec.ts';
 import { isJavaPresent } from '../../tla/tlc/java.ts';
 
 /** Options for {@link validateTraces}. */
@@ -504,6 +505,8 @@ async function runValidators(
   // If another trace was rejected, report that rejection instead of throwing.
   if (specErrors.length > 0 && !results.some(({ rejection }) => rejection))
     throw specUsageError(specErrors);
+  if (results.some(({ rejection }) => rejection && !rejection.property))
+    refuseRandomSpec(plan.model);
   const remarksByTrace = results.map((each) => remarksOn(plan, each));
   const traces = results.map((each, i) => ({
     ...toValidatedTrace(each, plan.rules, remarksByTrace[i]!),

@@ -77,3 +77,6 @@ export function findUnrepeatableName(files: readonly string[], cfg = ''): string
   }
   return undefined;
 }
+
+/** Matches the name of an operator that draws a value. */
+export const randomOperator: RegExp = /Random(Element|Subset|SetOfSubsets)/;
