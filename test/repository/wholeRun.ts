@@ -49,7 +49,7 @@ function readPass({ path, shard }: ReportFile): VerifyReport {
   if (!existsSync(path)) throw new UnusableReport(`${path} is missing`);
   const report = JSON.parse(readFileSync(path, 'utf8')) as VerifyReport;
   if (report.verdict !== 'ok') throw new UnusableReport(`${path} is not a pass`);
-  const unchosen = report.skipped.filter(({ cause }) => cause === 'only');
+  const unchosen = report.skipped.filter(({ cause }) => cause === 'only' || cause === 'except');
   if (report.shard !== shard || unchosen.some(({ what }) => what !== deferredModel))
     throw new UnusableReport(`${path} is the report of another selection of checks`);
   return report;

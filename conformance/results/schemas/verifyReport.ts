@@ -304,7 +304,7 @@ export const verifyReportSchema = z.object({
       /** Absent for a part of a check, or a check of another kind. `liveness` is a model of that mode. */
       kind: z.enum(['model', 'liveness', 'proof', 'mutant']).optional(),
       /** The flag that left the check out, with `unchanged` for `--changed`. Absent if it could not run. */
-      cause: z.enum(['tier', 'only', 'shard', 'unchanged']).optional(),
+      cause: z.enum(['tier', 'only', 'except', 'shard', 'unchanged']).optional(),
       /** Whether an earlier run made this check, and recorded its result with the graph. */
       isRecorded: z.boolean().optional(),
     }),

@@ -215,7 +215,7 @@ export function cacheNoteOf(checks: Checks): string | undefined {
   return cached.includes(false) ? 'partly cached' : 'cached';
 }
 
-/** The checks that `--only`, `--shard` or `--changed` left out. */
+/** The checks that `--only`, `--except`, `--shard` or `--changed` left out. */
 export function unselectedChecks({ skipped }: VerifyRun): VerifyRun['skipped'] {
   return skipped.filter(({ cause }) => cause !== undefined && cause !== 'tier');
 }
@@ -239,10 +239,11 @@ export function staleAcceptances({ unusedAcceptances = [], omitted = [] }: Verif
 
 /** The verdict of a run that is smaller than the default must not be taken for the project's. */
 export function scopeOf({ tier, skipped, shard }: VerifyRun): string[] {
+  const isSelection = skipped.some(({ cause }) => cause === 'only' || cause === 'except');
   return [
     ...(tier === 'first' ? ['first tier only'] : []),
     ...(tier === 'rest' ? ['without the first tier'] : []),
-    ...(skipped.some(({ cause }) => cause === 'only') ? ['selected checks only'] : []),
+    ...(isSelection ? ['selected checks only'] : []),
     ...(hasUnchangedChecks({ skipped }) ? ['changed checks only'] : []),
     ...(shard === undefined ? [] : [`shard ${shard} only`]),
   ];

@@ -116,7 +116,7 @@ function matches({ name, specDirectory }: Selectable, text: string): boolean {
 export function whyNotSelected(check: Selectable, options: SelectionOptions): Skip | undefined {
   const { tier, only = [], isTierExplicit = false, shardNames, unchangedNames } = options;
   if (options.except?.includes(check.name))
-    return { reason: 'left out by --except', cause: 'only' };
+    return { reason: 'left out by --except', cause: 'except' };
   const matching = only.filter((text) => matches(check, text));
   if (only.length > 0 && matching.length === 0)
     return { reason: `not chosen by --only ${only.join(', ')}`, cause: 'only' };

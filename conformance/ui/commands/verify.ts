@@ -41,7 +41,9 @@ const flags = {
     repeatable(text('TEXT', 'Run only the checks whose name or spec directory contains this text')),
     'It selects models, proofs, combinations, harnesses, races and clusters, with their mutants. A cfg stands for its model’s name. A text that selects nothing is an error',
   ),
-  except: repeatable(text('NAME', 'Leave out the check of this name, with its mutants')),
+  except: repeatable(
+    text('NAME', 'Leave out the check of this name, unless another’s mutant needs it'),
+  ),
   changed: withDetails(
     toggle('Skip the checks of code whose files are unchanged since their last pass', false),
     'They are reported as not run. Adapters, clusters and harnesses always run, and so does every check with --record, --baseline or --prune-baseline',

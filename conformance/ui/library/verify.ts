@@ -12,9 +12,10 @@ export type { VerifyResult };
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`, and have their defaults. */
 export interface VerifyOptions extends Omit<
   VerifyRequest,
-  'baseline' | 'isWatched' | 'tier' | 'only'
+  'baseline' | 'isWatched' | 'tier' | 'only' | 'except'
 > {
   readonly only: string | readonly string[];
+  readonly except: string | readonly string[];
   /** `default` may also be written `fast`, as in a report. */
   readonly tier: VerifyRequest['tier'] | 'default';
   /** Default: no progress is shown. */
@@ -89,6 +90,7 @@ function requestOf(options: Partial<VerifyOptions>): Omit<VerifyRequest, 'signal
     from: request.from ?? process.cwd(),
     tier: storedTier(request.tier ?? 'default'),
     only: [request.only ?? []].flat(),
+    except: [request.except ?? []].flat(),
     cache: request.cache ?? true,
     record: request.record ?? false,
     pictures: request.pictures ?? false,

@@ -42,9 +42,11 @@ export function rejectConflictingFlags(flags: VerifyFlags): void {
     throw new UsageError('flags', '--record needs TLC', 'Omit it, or omit --checker engine.');
 }
 
+const checkName = (text: string): string => (text.endsWith('.cfg') ? cfgStem(text) : text);
+
 /** The option `pictures` asks for the attachments that only an HTML report shows. */
 function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<VerifiedProject> {
-  const { cache, record, tier, config, only = [], seed, jar } = flags;
+  const { cache, record, tier, config, only = [], except = [], seed, jar } = flags;
   const { cwd, progress: sink, environment, signal } = context;
   rejectConflictingFlags(flags);
   const request: VerifyRequest = {
@@ -66,8 +68,8 @@ function verifyWith(flags: VerifyFlags, context: CommandEnvironment): Promise<Ve
     checker: flags.checker,
     engineTimeoutMs: flags.engineTimeout && flags.engineTimeout * 1000,
     ...(config === undefined ? {} : { config }),
-    only: only.map((text) => (text.endsWith('.cfg') ? cfgStem(text) : text)),
-    except: flags.except ?? [],
+    only: only.map(checkName),
+    except: except.map(checkName),
     seed,
     ...(jar === undefined ? {} : { jar }),
   };
