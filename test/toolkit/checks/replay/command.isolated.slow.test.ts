@@ -222,7 +222,7 @@ describe.skipIf(!hasJava)('bisim replay', () => {
 
       // The step is really Invoke(c). Wrong argument names are tolerated, but a wrong action is
       // not.
-      expect(await verdictOf('Answer', { client: 'c1' })).toBe('violation');
+      await expect(verdictOf('Answer', { client: 'c1' })).rejects.toThrow('does not fit the model');
       expect(await verdictOf('Invoke', { client: 'c1' })).toBe('ok');
       expect(await verdictOf('Invoke', { c: 'c1', to: 'c2' })).toBe('ok');
       expect(await verdictOf('Invoke', {})).toBe('ok');
