@@ -102,6 +102,8 @@ export interface Revision extends Pick<HistoryForm, 'keys' | 'arguments'> {
   readonly hasEnvelopes?: true;
   /** Porcupine's writes return a flag that is sometimes true, so that false has a meaning. */
   readonly hasWriteFlags?: true;
+  /** Porcupine's reads return a false `Ok` even with a value, so it does not mark a missing key. */
+  readonly hasUnusedOk?: true;
   /** The zero value that Porcupine's keys can hold, and that its reads omit from their outputs. */
   readonly omittedZero?: unknown;
   /** The processes whose events are skipped. */

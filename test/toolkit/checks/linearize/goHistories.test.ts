@@ -272,13 +272,27 @@ describe('the inputs and outputs of Porcupine', () => {
     expect(await verdictOf(history.toSpliced(1, 1))).toBe('violation');
   });
 
-  it('are refused if a found key has no value, and may hold a zero', async () => {
+  it('ignore a flag Ok that is false even beside a value', async () => {
     const history = marshal([
       [{ ...put, Value: 0 }, {}],
-      [get, { Found: true }],
+      [get, { Ok: false, Value: 0 }],
+      [{ ...put, Value: 1 }, {}],
+      [get, { Ok: false, Value: 1 }],
     ]);
-    await expect(check(history)).rejects.toThrow('may mean zero or a missing key');
+    expect(await verdictOf(history)).toBe('ok');
+    expect(await verdictOf(history.slice(0, 2))).toBe('violation');
   });
+
+  it.each([{ Found: true }, { Found: true, Value: null }, { Ok: true }])(
+    'are refused if a key may hold a zero, and a read returns %j',
+    async (output) => {
+      const history = marshal([
+        [{ ...put, Value: 0 }, {}],
+        [get, output],
+      ]);
+      await expect(check(history)).rejects.toThrow('may mean zero or a missing key');
+    },
+  );
 
   it('do not start with a zero for a cas if reads have a flag for a missing key', async () => {
     const history = marshal([
