@@ -37,11 +37,14 @@ export interface Run {
 export function observedSteps(
   trace: Trace | NamedTrace,
   parameterNames: ParameterNames,
+  hidden: readonly string[] = [],
 ): ObservedStep[] {
   const { variables, values, states, labels, length } = trace;
   return Array.from({ length }, (_, stateIndex): ObservedStep => {
     const state = Object.fromEntries(
-      variables.map((name, i) => [name, values.value(states[stateIndex * variables.length + i]!)]),
+      variables
+        .map((name, i) => [name, values.value(states[stateIndex * variables.length + i]!)] as const)
+        .filter(([name]) => !hidden.includes(name)),
     );
     const named = 'named' in trace ? trace.named[stateIndex - 1] : undefined;
     if (named !== undefined)

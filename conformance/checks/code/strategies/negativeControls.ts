@@ -84,8 +84,14 @@ async function runCases(context: ReplayContext): Promise<NegativeControl[]> {
   const ofTrace = async (trace: Trace, probe: Probe | undefined): Promise<NegativeControl[]> => {
     const controls = await withCorruptedState('trace', trace);
     const accepted = controls.find(({ rejected }) => !rejected);
-    if (accepted === undefined || trace.length > 1 || !probe?.allowed.length) return controls;
+    if (accepted === undefined || trace.length > 1 || probe === undefined) return controls;
     // Code that starts from the state that it is given adopts a corrupted one too.
+    if (probe.allowed.length === 0) {
+      const states = Int32Array.of(...trace.states, ...trace.states);
+      const withCall = { ...trace, length: 2, states, labels: [probe.label] };
+      const what = `a trace of ${name} that requires a disabled call`;
+      return runCase(what, graph, (driver) => driver.followTrace(withCall));
+    }
     const allowed = probe.allowed.map(
       (states) => corruptStates({ ...trace, states }, [0], hidden)!.states,
     );

@@ -5,11 +5,16 @@
 import { Cache } from '../../../base/cache/cache.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
-import { stateText } from '../../../tla/graph/graph.ts';
-import type { TraceSource } from '../../targets/modelTraces.ts';
-import type { Target, TraceTarget } from '../../targets/target.ts';
-import { unpackTarget } from '../../targets/unpackTarget.ts';
-import { observedSteps, stepsToRun, type Run } from '../../validate/graphTrace.ts';
+import { rowOf } from '../../../tla/graph/graph.ts';
+import { withPickedNames, type ParameterNames } from '../../../tla/spec/parameterNames.ts';
+import type { Target } from '../../targets/target.ts';
+import { unpackTarget, type ProbedTrace } from '../../targets/unpackTarget.ts';
+import {
+  observedSteps,
+  stepsToRun,
+  type ObservedStep,
+  type Run,
+} from '../../validate/graphTrace.ts';
 import { diagnoseRuns } from '../../validate/validateTraces.ts';
 import type { CodeCheck } from '../settings/codeCheck.ts';
 import { stepRun } from './stepRun.ts';
@@ -22,19 +27,31 @@ interface Statement {
   readonly message: (state: number) => string;
 }
 
+interface ReplayedFile extends ProbedTrace {
+  readonly name: string;
+  /** The kind of the failure for which it was saved. */
+  readonly kind: string | undefined;
+}
+
 export async function rejectUnfitTraces(
-  { spec, targetChoice, graphSettings: { signal } }: CodeCheck,
+  { spec, binding, targetChoice, graphSettings: { signal } }: CodeCheck,
   target: Target,
   failures: readonly ReplayFailure[],
 ): Promise<void> {
   if (spec === undefined || targetChoice.type !== 'files' || target.type !== 'traces') return;
-  const statements = [...ofFiles(target, targetChoice.sources), ...failures.flatMap(ofFailure)];
   const { files, jar, cache } = spec;
+  const names = withPickedNames(target.facts.parameterNames, files.picked);
+  const ofFiles = unpackTarget(target).traces!.flatMap((trace, i) => {
+    const source = targetChoice.sources[i]!;
+    const name = typeof source === 'string' ? source : source.file;
+    const file = { ...trace, name, kind: target.savedFailures?.[i]?.kind };
+    return statementsOf(file, names, binding.hidden ?? []);
+  });
+  const statements = [...ofFiles, ...failures.flatMap(ofFailure)];
   const options = { signal, cache: new Cache({ folder: cache }), ...(jar && { jar: { jar } }) };
   const runs = statements.map(({ run }) => run);
-  for (const [i, { verdict, rejection }] of (
-    await diagnoseRuns({ files }, runs, options)
-  ).entries()) {
+  const diagnoses = await diagnoseRuns({ files }, runs, options);
+  for (const [i, { verdict, rejection }] of diagnoses.entries()) {
     const { isAllowed, message } = statements[i]!;
     if (verdict !== (isAllowed ? 'rejected' : 'accepted')) continue;
     throw new UsageError(
@@ -45,31 +62,37 @@ export async function rejectUnfitTraces(
   }
 }
 
-/** A file has steps. A saved failure may also have a last call, with the results that it may give. */
-function* ofFiles(target: TraceTarget, sources: readonly TraceSource[]): Generator<Statement> {
-  const { parameterNames } = target.facts;
-  for (const [i, { trace }] of unpackTarget(target).traces!.entries()) {
-    const source = sources[i]!;
-    const unfit = `${typeof source === 'string' ? source : source.file} does not fit the model`;
-    const run = stepsToRun(observedSteps(trace, parameterNames));
-    const message = (state: number): string =>
-      `${unfit}: the spec does not allow its state ${state}`;
-    yield { run, isAllowed: true, message };
-    const { kind, probe } = target.savedFailures?.[i] ?? {};
-    // A call that threw may have had no result only because of the cfg's constraints.
-    if (probe === undefined || (probe.allowed.length === 0 && kind !== 'forbidden')) continue;
-    const { action } = probe.label;
-    const names = parameterNames[action] ?? [];
-    const args = probe.label.args.map((value, at) => ({ name: names[at] ?? String(at), value }));
-    const call = { action, args, state: stateText(trace, trace.length - 1) };
-    const isAllowed = probe.allowed.length > 0;
-    const change = isAllowed
-      ? `gives its last ${action} another result`
-      : `allows its last ${action}`;
-    for (const result of isAllowed ? probe.allowed : [{}])
-      for (const step of stepRun(call, result))
-        yield { run: step, isAllowed, message: () => `${unfit}: the spec ${change}` };
-  }
+/**
+ * A file has steps. A saved failure may also have a last call, with the results that it may give after
+ * any path that looks the same to the code. The hidden variables are therefore left free.
+ */
+function statementsOf(
+  { name, kind, trace, probe }: ReplayedFile,
+  names: ParameterNames,
+  hidden: readonly string[],
+): Statement[] {
+  const unfit = `${name} does not fit the model: the spec`;
+  const steps = observedSteps(trace, names, hidden);
+  const message = (state: number): string => `${unfit} does not allow its state ${state}`;
+  const path = { run: stepsToRun(steps), isAllowed: true, message };
+  if (probe === undefined) return [path];
+  const { label, allowed } = probe;
+  const stepTo = (row: Int32Array): ObservedStep => {
+    const states = Int32Array.of(...row, ...row);
+    return observedSteps({ ...trace, length: 2, states, labels: [label] }, names, hidden)[1]!;
+  };
+  const results = allowed.map((row) => ({
+    run: stepsToRun([...steps, stepTo(row)]),
+    isAllowed: true,
+    message: () => `${unfit} gives its last ${label.action} another result`,
+  }));
+  // A call that threw may have had no result only because of the cfg's constraints.
+  if (allowed.length > 0 || kind !== 'forbidden') return [path, ...results];
+  const run = stepsToRun([...steps, { ...stepTo(rowOf(trace, 0)), state: {} }]);
+  return [
+    path,
+    { run, isAllowed: false, message: () => `${unfit} allows its last ${label.action}` },
+  ];
 }
 
 /** The spec may have gained the very result that the code gives. */
