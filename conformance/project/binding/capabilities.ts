@@ -69,15 +69,21 @@ export interface BindingFacts {
   readonly actions: readonly string[];
   /** The actions that the binding ignores. */
   readonly ignored: readonly string[];
+  readonly hidden: readonly string[];
   /** Whether a replay without a mode would search the schedules of deterministic code. */
   readonly hasSchedules?: boolean;
 }
 
 export function bindingFactsOf(binding: CodeBinding): BindingFacts {
-  const { hasImmutableStates, refines = false, overlaps, isSeeded } = capabilitiesOf(binding);
+  const {
+    hasImmutableStates: isPure,
+    refines = false,
+    overlaps,
+    isSeeded,
+  } = capabilitiesOf(binding);
   const hasSchedules = overlaps === true && isSeeded === true;
-  const { name, ignored = [] } = binding;
+  const { name, ignored = [], hidden = [] } = binding;
   const actions = Object.keys(binding.actions);
   const settles = isRunning(binding) && binding.settle !== undefined;
-  return { name, actions, ignored, settles, isPure: hasImmutableStates, refines, hasSchedules };
+  return { name, actions, ignored, hidden, settles, isPure, refines, hasSchedules };
 }

@@ -16,7 +16,7 @@ import {
   type Run,
 } from '../../validate/graphTrace.ts';
 import { diagnoseRuns } from '../../validate/validateTraces.ts';
-import type { CodeCheck } from '../settings/codeCheck.ts';
+import type { CodeResults } from '../findings/mergeShards.ts';
 import { stepRun } from './stepRun.ts';
 
 /** What a file says about the model. */
@@ -34,18 +34,22 @@ interface ReplayedFile extends ProbedTrace {
 }
 
 export async function rejectUnfitTraces(
-  { spec, binding, targetChoice, graphSettings: { signal } }: CodeCheck,
+  { check, binding, failures }: CodeResults,
   target: Target,
-  failures: readonly ReplayFailure[],
 ): Promise<void> {
-  if (spec === undefined || targetChoice.type !== 'files' || target.type !== 'traces') return;
+  const {
+    spec,
+    targetChoice,
+    graphSettings: { signal },
+  } = check;
+  if (!spec || !binding || targetChoice.type !== 'files' || target.type !== 'traces') return;
   const { files, jar, cache } = spec;
   const names = withPickedNames(target.facts.parameterNames, files.picked);
   const ofFiles = unpackTarget(target).traces!.flatMap((trace, i) => {
     const source = targetChoice.sources[i]!;
     const name = typeof source === 'string' ? source : source.file;
     const file = { ...trace, name, kind: target.savedFailures?.[i]?.kind };
-    return statementsOf(file, names, binding.hidden ?? []);
+    return statementsOf(file, names, binding.hidden);
   });
   const statements = [...ofFiles, ...failures.flatMap(ofFailure)];
   const options = { signal, cache: new Cache({ folder: cache }), ...(jar && { jar: { jar } }) };
