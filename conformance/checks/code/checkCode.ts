@@ -43,7 +43,7 @@ export async function checkCode(request: CodeRequest): Promise<CheckedCode> {
   const target = (await adapterOf(check.binding)?.prepare(loaded.target, signal)) ?? loaded.target;
   const { shards, progress } = await runShards(check, target);
   const results = mergeShards(shards, check, target);
-  await rejectUnfitTraces(results, loaded.target);
+  if (!request.target) await rejectUnfitTraces(results, loaded.target);
   const findings = withModelFindings(await replayFindings(results, progress), loaded.findings);
   const failures = await explainedFailures(results);
   return { ...results, failures, findings, reason: reasonOf(results), model: loaded.model };
