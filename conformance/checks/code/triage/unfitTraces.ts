@@ -4,6 +4,7 @@
  */
 import { Cache } from '../../../base/cache/cache.ts';
 import { UsageError } from '../../../base/errors/usageError.ts';
+import type { BindingFacts } from '../../../project/binding/capabilities.ts';
 import type { ReplayFailure } from '../../../results/replay/failure.ts';
 import { rowOf } from '../../../tla/graph/graph.ts';
 import { withPickedNames, type ParameterNames } from '../../../tla/spec/parameterNames.ts';
@@ -16,7 +17,7 @@ import {
   type Run,
 } from '../../validate/graphTrace.ts';
 import { diagnoseRuns } from '../../validate/validateTraces.ts';
-import type { CodeResults } from '../findings/mergeShards.ts';
+import type { CodeCheck } from '../settings/codeCheck.ts';
 import { stepRun } from './stepRun.ts';
 
 /** What a file says about the model. */
@@ -33,8 +34,14 @@ interface ReplayedFile extends ProbedTrace {
   readonly kind: string | undefined;
 }
 
+interface FinishedReplay {
+  readonly check: CodeCheck;
+  readonly binding?: BindingFacts | undefined;
+  readonly failures: readonly ReplayFailure[];
+}
+
 export async function rejectUnfitTraces(
-  { check, binding, failures }: CodeResults,
+  { check, binding, failures }: FinishedReplay,
   target: Target,
 ): Promise<void> {
   const {
